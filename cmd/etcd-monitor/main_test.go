@@ -245,3 +245,18 @@ func freePort(t *testing.T) string {
 	_, port, _ := net.SplitHostPort(freeport.For(t))
 	return port
 }
+
+// contains checks that a text has all lines, and none of not.
+func contains(t *testing.T, text string, lines, not []string) {
+	t.Helper()
+	for _, l := range lines {
+		if !strings.Contains(text, l) {
+			t.Errorf("lacks %s", l)
+		}
+	}
+	for _, l := range not {
+		if strings.Contains(text, l) {
+			t.Errorf("has %s", l)
+		}
+	}
+}

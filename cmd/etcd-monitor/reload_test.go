@@ -4,7 +4,6 @@ package main
 
 import (
 	"fmt"
-	"io"
 	"net/http"
 	"path/filepath"
 	"strings"
@@ -14,25 +13,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// reload requests a reload over HTTP.
-func reload(t *testing.T, url string) (int, string) {
-	t.Helper()
-	req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, url+"/-/reload", nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	resp, err := http.DefaultClient.Do(req)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = resp.Body.Close() }()
-	body, err := io.ReadAll(resp.Body)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return resp.StatusCode, string(body)
-}
-
 // monitorFile returns a configuration with unreachable clusters.
 func monitorFile(latency int, names ...string) string {
 	var b strings.Builder
@@ -41,21 +21,6 @@ func monitorFile(latency int, names ...string) string {
 		fmt.Fprintf(&b, "  - {name: %s, endpoints: ['127.0.0.1:1']}\n", n)
 	}
 	return b.String()
-}
-
-// contains checks that a text has all lines, and none of not.
-func contains(t *testing.T, text string, lines, not []string) {
-	t.Helper()
-	for _, l := range lines {
-		if !strings.Contains(text, l) {
-			t.Errorf("lacks %s", l)
-		}
-	}
-	for _, l := range not {
-		if strings.Contains(text, l) {
-			t.Errorf("has %s", l)
-		}
-	}
 }
 
 // TestConfigReloadBySignalAndHTTP loads valid and invalid files in turn, by signal and over HTTP.
