@@ -13,12 +13,14 @@ const (
 	// A member is late if it has not sent proxyHeadBytes of its metrics within proxyPatience.
 	proxyHeadBytes = 4 << 10
 	proxyPatience  = 100 * time.Millisecond
+	// proxyBodyPatience is how long a member that began promptly keeps its slot, in case it stalls midway.
+	proxyBodyPatience = time.Second
 )
 
 var errBusy = errors.New("too many concurrent requests for member metrics")
 
 // proxySlots limits the memory for /proxy without letting silent members block other clusters. A request needs
-// a prompt or a late slot to buffer metrics, but neither to wait for a late member.
+// a prompt or a late slot to begin buffering metrics, but neither to wait for a late member.
 type proxySlots struct {
 	prompt, late chan struct{}
 
@@ -68,7 +70,7 @@ func (p *proxySlots) awaitTurn(ctx context.Context, name string) (*proxyTurn, er
 // awaitBuffer waits until the metrics of a member that has begun to send them may be buffered.
 func (t *proxyTurn) awaitBuffer(ctx context.Context) error {
 	if inTime := t.patience.Stop(); inTime {
-		t.held = append(t.held, t.slots.prompt)
+		t.patience.Reset(proxyBodyPatience)
 		return nil
 	}
 

@@ -84,3 +84,27 @@ func TestSilentMembersDoNotBlockTheProxy(t *testing.T) {
 		})
 	}
 }
+
+func TestMembersThatStallMidwayDoNotBlockTheProxy(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		f := &stallingFleet{bytes: 2 * proxyHeadBytes}
+		f.views = append(f.views, named("healthy"), named("zone-0"), named("zone-1"))
+		o := options(t, f)
+		o.ScrapeCap = func() time.Duration { return 10 * time.Second }
+		h := forEverybody(newAPI(o))
+
+		var scrapes sync.WaitGroup
+		defer scrapes.Wait()
+		for i := range 2 * maxConcurrentProxyReads {
+			scrapes.Go(func() { get(h, fmt.Sprintf("/proxy?cluster=zone-%d&member=1", i%2)) })
+		}
+		synctest.Wait()
+
+		began := time.Now()
+		code, _, _ := get(h, "/proxy?cluster=healthy&member=1")
+		if code != http.StatusOK || time.Since(began) > 2*time.Second {
+			t.Errorf("status %d after %v", code, time.Since(began))
+		}
+	})
+}
