@@ -286,3 +286,19 @@ func TestDNSLookupTimesOut(t *testing.T) {
 		}
 	})
 }
+
+// A repair such as chmod changes neither the size nor the time. The test rewrites the file instead, because
+// permissions do not apply to root.
+func TestFileIsReadAgainAfterAnError(t *testing.T) {
+	file, old := filepath.Join(t.TempDir(), "targets.yml"), time.Now().Add(-time.Hour)
+	s := New(config.Cluster{TargetsFile: file})
+	write(t, file, "- targets: [a:1 \n", old)
+	if r := s.resolve(t.Context()); r.Err == nil {
+		t.Fatal("the broken file is accepted")
+	}
+
+	write(t, file, "- targets: [a:1]\n", old)
+	if r := s.resolve(t.Context()); r.Err != nil {
+		t.Error(r.Err)
+	}
+}

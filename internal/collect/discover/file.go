@@ -9,11 +9,12 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// resolveFile returns the endpoints from the target file. It rereads the file only if it may have changed.
+// resolveFile returns the endpoints from the target file. It rereads the file only if it may have changed,
+// or after an error, because a repair of its permissions does not show as a change.
 func (s *Source) resolveFile() Result {
 	name := s.cluster.TargetsFile
 	info, err := textfile.WithTimeout(name, func() (os.FileInfo, error) { return os.Stat(name) })
-	if err == nil && s.isFileUnchanged(info) {
+	if err == nil && s.lastResult.Err == nil && s.isFileUnchanged(info) {
 		return s.lastResult
 	}
 	s.fileInfo, s.readAt = info, time.Now()
