@@ -131,16 +131,30 @@ func (r *Reader) identify(s *source, ended chan<- struct{}) {
 	})
 }
 
+// lookElsewhere records that a source has failed, and identifies the unknown ones in the background. An
+// upgrade may have moved the metrics to another of the configured ports.
+func (r *Reader) lookElsewhere(broken *source) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	broken.failed = time.Now()
+
+	for _, s := range r.sources {
+		if s != broken && !r.closed && r.unidentified(s) {
+			r.identify(s, make(chan struct{}, 1))
+		}
+	}
+}
+
 // sourceOf returns the source of the member's metrics. If it is not known, it first identifies all
-// sources whose member is unknown.
+// sources whose member is unknown. Of several, it chooses the one that has gone longest without a failure.
 func (r *Reader) sourceOf(ctx context.Context, member cluster.ID) (*source, error) {
-	find := func() *source {
+	find := func() (best *source) {
 		for _, s := range r.sources {
-			if s.member == member {
-				return s
+			if s.member == member && (best == nil || s.failed.Before(best.failed)) {
+				best = s
 			}
 		}
-		return nil
+		return best
 	}
 
 	r.mu.Lock()

@@ -3,6 +3,7 @@ package membermetrics
 import (
 	"cmp"
 	"context"
+	"errors"
 	"io"
 	"log/slog"
 	"maps"
@@ -228,6 +229,9 @@ func (r *Reader) refresh(ctx context.Context, s *source, slots chan struct{}) {
 
 	at := time.Now()
 	e, err := r.fetch(ctx, s)
+	if errors.Is(ctx.Err(), context.Canceled) {
+		return // A reload or a shutdown is no fault of the member.
+	}
 	r.storeDigest(s, e, at, err)
 }
 
@@ -259,6 +263,7 @@ func (r *Reader) storeDigest(s *source, e exposition, at time.Time, err error) {
 	now := Metrics{Member: s.member, URL: s.url}
 	if err != nil {
 		s.dropConnection()
+		s.failed = time.Now()
 		now.Failure = failureOf(err, time.Since(at))
 		if s.latest.Member == s.member {
 			now.Digest = s.latest.Digest
@@ -300,7 +305,7 @@ func (r *Reader) RefreshQuotas(ctx context.Context, missing map[cluster.ID]bool)
 }
 
 // Open requests the member's own metrics, as text of at most 4 MiB. Reading them to the end
-// also updates the digest and the quota. The caller must close the reader.
+// also updates the digest and the quota, or fails if they are another member's. The caller must close the reader.
 func (r *Reader) Open(ctx context.Context, member cluster.ID) (io.ReadCloser, error) {
 	s, err := r.sourceOf(ctx, member)
 	if err != nil {
@@ -311,9 +316,18 @@ func (r *Reader) Open(ctx context.Context, member cluster.ID) (io.ReadCloser, er
 	body, err := r.open(ctx, s)
 	if err != nil {
 		cancel()
+		r.lookElsewhere(s)
 		return nil, err
 	}
-	return &parsingBody{body: body, cancel: cancel, parser: newParser(r.memberIDs()), done: func(e exposition) { r.storeDigest(s, e, at, nil) }}, nil
+
+	done := func(e exposition) error {
+		r.storeDigest(s, e, at, nil)
+		if e.member != 0 && e.member != member {
+			return errOtherMember
+		}
+		return nil
+	}
+	return &parsingBody{body: body, cancel: cancel, parser: newParser(r.memberIDs()), done: done}, nil
 }
 
 // untilClosed returns a context that is cancelled with ctx or by Close.

@@ -1,6 +1,7 @@
 package membermetrics
 
 import (
+	"cmp"
 	"compress/gzip"
 	"context"
 	"crypto/tls"
@@ -51,6 +52,7 @@ type source struct {
 	separateConn bool              // the metrics are not served over conn
 	latest       Metrics           // zero before the first attempt to read a digest
 	read         time.Time         // when the digest in latest was read to its end
+	failed       time.Time         // when a request last failed
 	waiting      []chan<- struct{} // callers of identify that wait for the request in progress
 }
 
@@ -181,7 +183,7 @@ type parsingBody struct {
 	body   io.ReadCloser
 	cancel context.CancelFunc
 	parser *parser // nil after the end or an error
-	done   func(exposition)
+	done   func(exposition) error
 }
 
 func (s *parsingBody) Read(p []byte) (int, error) {
@@ -192,7 +194,7 @@ func (s *parsingBody) Read(p []byte) (int, error) {
 	_, _ = s.parser.Write(p[:n]) // It never fails.
 	if err == io.EOF {
 		if e, invalid := s.parser.finish(); invalid == nil {
-			s.done(e)
+			err = cmp.Or(s.done(e), err)
 		}
 	}
 	if err != nil {
