@@ -3,6 +3,7 @@ package cluster
 import (
 	"cmp"
 	"slices"
+	"time"
 )
 
 // Judge interprets an observation. It is pure: the same observation always gives the
@@ -176,6 +177,7 @@ const snapshotCatchUpEntries = 5000
 // write. We recognise this by a large lag combined with the latest revision, and treat both the
 // applied index and the lag as unknown.
 func (v *Verdict) computeLags() {
+	promptIndex := v.promptRaftIndex()
 	var maxIndex uint64
 	var maxRevision int64
 	for _, m := range v.Members {
@@ -194,7 +196,11 @@ func (v *Verdict) computeLags() {
 			continue
 		}
 
-		lag := maxIndex - min(maxIndex, applied)
+		target := maxIndex
+		if respondedPromptly(m) {
+			target = cmp.Or(promptIndex, maxIndex)
+		}
+		lag := target - min(target, applied)
 		if lag > snapshotCatchUpEntries && m.Status.Revision == Known(maxRevision) {
 			st := *m.Status // Copy the Status, because the Observation is immutable.
 			st.Applied = Opt[uint64]{}
@@ -203,6 +209,23 @@ func (v *Verdict) computeLags() {
 		}
 		m.Lag = Known(lag)
 	}
+}
+
+// promptRaftIndex returns the highest raft index among the confirmed members that responded promptly, or 0.
+// A slow member's index may be seconds newer, so the others would seem to lack all writes of those seconds.
+func (v *Verdict) promptRaftIndex() (index uint64) {
+	for i := range v.Members {
+		if m := &v.Members[i]; respondedPromptly(m) && m.Read.Confirmed() {
+			index = max(index, m.Status.RaftIndex.Or(index))
+		}
+	}
+	return index
+}
+
+// respondedPromptly reports whether the member's Status is from the start of the round. After a failed
+// read, it is requested again.
+func respondedPromptly(m *Member) bool {
+	return m.Status != nil && m.Status.Took < time.Second && m.Read.Outcome != ReadFailed
 }
 
 // collectAlarms records the active alarms. Every member reports all of the cluster's alarms, even

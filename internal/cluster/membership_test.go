@@ -145,8 +145,8 @@ var lists = []row{
 		quorum 1, m2 leads in term 3, claims 1, split brain 0 0
 		voters 3, up 3, confirmed 2, quorum size 2, tolerance 0
 		m1 up 1, confirmed 0, partition 1, sees no leader
-		m2 up 1, confirmed 1, partition 0, leads, lag 200
-		m3 up 1, confirmed 1, partition 0, lag 200`},
+		m2 up 1, confirmed 1, partition 0, leads
+		m3 up 1, confirmed 1, partition 0`},
 	{"the most advanced, if none is confirmed", three.round(
 		up(m1).leaderless(2).applied(700), up(m2).leaderless(2).applied(900), killed(m3)).
 		lists(started(m1, m2).returnedBy(m1), three.returnedBy(m2)), `

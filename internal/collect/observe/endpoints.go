@@ -151,6 +151,9 @@ func (o *Observer) updateFromRound(r *round, v cluster.Verdict) {
 			}
 		}
 	}
+	if len(r.lists) == 0 {
+		o.memberListURL = r.respondingURL() // A member that hangs would use up every short round.
+	}
 	if len(m.List) > 0 && (hasNewerList || o.list == nil) {
 		o.peers = m.List
 	}
@@ -168,6 +171,16 @@ func (o *Observer) updateFromRound(r *round, v cluster.Verdict) {
 		r.resetStaleIdentities(&v, before)
 	}
 	o.searchMembers()
+}
+
+// respondingURL returns an endpoint at which a voter has returned its status, or "". The caller must hold r.mu.
+func (r *round) respondingURL() string {
+	for _, q := range r.queries {
+		if st := q.answer.Status; st != nil && !st.IsLearner {
+			return q.endpoint.URL
+		}
+	}
+	return ""
 }
 
 // recordIdentity records which member responded at the endpoint. If a different member responds
