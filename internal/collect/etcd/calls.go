@@ -49,7 +49,7 @@ func (c *Conn) StatusUntil(ctx context.Context) (*cluster.Status, *cluster.Failu
 	var resp *pb.StatusResponse
 	var rejection error
 	start := time.Now()
-	err := c.Call(ctx, func(ctx context.Context) (err error) {
+	err := c.CallRead(ctx, func(ctx context.Context) (err error) {
 		start = time.Now()
 		resp, err = c.Maintenance.Status(ctx, &pb.StatusRequest{})
 		rejection = cmp.Or(rejection, err)
@@ -99,7 +99,7 @@ func (c *Conn) ConfirmingRead(ctx context.Context) cluster.Read {
 	for {
 		var resp *pb.RangeResponse
 		start := time.Now()
-		err := c.Call(ctx, func(ctx context.Context) (err error) {
+		err := c.CallRead(ctx, func(ctx context.Context) (err error) {
 			start = time.Now()
 			resp, err = c.KV.Range(ctx, &pb.RangeRequest{Key: []byte(HealthKey), CountOnly: true})
 			return err
@@ -163,7 +163,11 @@ func (c *Conn) MemberList(ctx context.Context, limit int) (cluster.MemberList, *
 	ctx, cancel := context.WithTimeout(ctx, c.opts.LocalTimeout)
 	defer cancel()
 	start := time.Now()
-	resp, err := Ask(ctx, c, c.Cluster.MemberList, &pb.MemberListRequest{Linearizable: false})
+	var resp *pb.MemberListResponse
+	err := c.CallRead(ctx, func(ctx context.Context) (err error) {
+		resp, err = c.Cluster.MemberList(ctx, &pb.MemberListRequest{Linearizable: false})
+		return err
+	})
 	if err != nil {
 		return cluster.MemberList{}, c.explain(c.Failure(err, start))
 	}

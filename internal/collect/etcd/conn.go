@@ -141,6 +141,36 @@ func (c *Conn) Call(ctx context.Context, do func(context.Context) error) error {
 	return err
 }
 
+// CallRead is Call for a unary request that may be repeated. If it hangs because of its token (see
+// renewAfterTimeout), it is repeated with a new one, well before the member would count as down.
+func (c *Conn) CallRead(ctx context.Context, do func(context.Context) error) error {
+	token := c.login.current()
+	if token == "" {
+		return c.Call(ctx, do)
+	}
+
+	attempt, abandon := context.WithCancel(ctx)
+	defer abandon()
+	var answered atomic.Bool // After a rejection, Call renews the token itself.
+	overdue := time.AfterFunc(tokenPatience, func() {
+		c.login.renewAfterTimeout(attempt, token)
+		if c.login.current() != token && !answered.Load() {
+			abandon()
+		}
+	})
+	defer overdue.Stop()
+
+	err := c.Call(attempt, func(ctx context.Context) error {
+		defer answered.Store(true)
+		return do(ctx)
+	})
+	abandoned := err != nil && attempt.Err() != nil && ctx.Err() == nil
+	if abandoned {
+		return c.Call(ctx, do)
+	}
+	return err
+}
+
 // Ask sends a request through [Conn.Call] to a method of one of c's services.
 func Ask[Q, R any](ctx context.Context, c *Conn, method func(context.Context, Q, ...grpc.CallOption) (R, error), request Q) (R, error) {
 	var response R

@@ -26,6 +26,10 @@ const (
 	renewPause = time.Second
 )
 
+// tokenPatience is how long a read may wait before its token is suspected. It leaves most of LocalTimeout for
+// a login and a second attempt.
+const tokenPatience = LocalTimeout / 4
+
 var errPasswordFile = errors.New("cannot read the password file")
 
 // login keeps the token of one endpoint. A member forgets one of etcd's simple
@@ -125,17 +129,17 @@ func (l *login) try(done chan struct{}) {
 	}
 }
 
-// renewAfterTimeout starts a login after a call with that token has timed out, if the token is from an
+// renewAfterTimeout logs in after a call with that token has waited too long, if the token is from an
 // earlier connection. A simple token contains a raft index, and etcd lets each call wait until
 // it has applied that index. After a restore or a wipe, that may never happen.
-func (l *login) renewAfterTimeout(ended context.Context, token string) {
+func (l *login) renewAfterTimeout(ctx context.Context, token string) {
 	link := l.conn.channel.connected()
 	l.mu.Lock()
 	earlier := link != nil && link != l.link
 	l.mu.Unlock()
 
 	if earlier {
-		l.ensure(ended, token)
+		l.ensure(ctx, token)
 	}
 }
 

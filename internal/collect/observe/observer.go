@@ -37,7 +37,7 @@ type Options struct {
 	Disconnected func() []cluster.ID
 
 	// OnRound, if set, is called once at the end of each round, before the
-	// callers that wait for the round continue. Rounds may overlap.
+	// callers that wait for the round continue. Rounds may overlap. Those that Close interrupts are left out.
 	OnRound func(Round)
 
 	// LocalTimeout limits the Status and MemberList RPCs. The default is 2s.

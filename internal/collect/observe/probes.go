@@ -306,7 +306,7 @@ func (e *endpoint) read(ctx context.Context, serializable bool) (time.Duration, 
 		}
 		return etcd.Identified(e.KV.Range(ctx, &pb.RangeRequest{Key: []byte(etcd.HealthKey), CountOnly: true, Serializable: serializable}))
 	}
-	err := e.Call(ctx, read)
+	err := e.CallRead(ctx, read)
 	for err != nil && etcd.LeaderChanged(err.Error()) {
 		// Retry after a leader change, as real clients do.
 		if !background.Sleep(ctx, 20*time.Millisecond) {

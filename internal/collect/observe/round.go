@@ -119,7 +119,8 @@ func (r *round) run(ctx context.Context) {
 	found := r.checkRevisions(&result)
 	r.observer.updateFromRound(r, result.Verdict)
 	r.observer.release(r.queries)
-	if r.observer.opts.OnRound != nil {
+	closed := r.observer.ctx.Err() != nil // The cancelled calls would look like an outage.
+	if r.observer.opts.OnRound != nil && !closed {
 		r.observer.opts.OnRound(Round{Observation: result.Observation, Verdict: result.Verdict, NewFindings: found})
 	}
 }
@@ -404,7 +405,7 @@ func (r *round) secondPass(ctx context.Context, endpoints []string) {
 }
 
 // memberListSource chooses the endpoint to ask for the member list. It prefers the endpoint that
-// supplied the last accepted list, and falls back to the first endpoint.
+// last supplied a list or seemed able to, and falls back to the first endpoint.
 func (r *round) memberListSource() *query {
 	r.observer.mu.Lock()
 	url := r.observer.memberListURL
