@@ -37,10 +37,11 @@ func (r *metricWindows) recordQuorum(v *cluster.Verdict) {
 			continue
 		}
 
+		hasLeader := m.HasLeader.Or(cluster.IsTrue(m.Up) && cluster.IsTrue(v.HasQuorum)) // Not every member tells us.
 		switch {
 		case cluster.IsFalse(v.HasQuorum), cluster.IsFalse(m.HasLeader), cluster.IsTrue(m.Partition):
 			w.lacksQuorum = true
-		case w.lacksQuorum && cluster.IsTrue(m.HasLeader):
+		case w.lacksQuorum && hasLeader:
 			w.lacksQuorum, w.rejoinedAt = false, v.Start
 		}
 		r.byMember[m.ID] = w

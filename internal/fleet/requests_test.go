@@ -85,3 +85,15 @@ func TestWritesThatAwaitedQuorumAreNotBlamedOnLoadAfterwards(t *testing.T) {
 		}
 	})
 }
+
+// Neither a learner nor a member that denies us its status says whether it has a leader.
+func TestMemberWithUnknownLeaderRegainsTheQuorum(t *testing.T) {
+	t.Parallel()
+	r := metricWindows{byMember: map[cluster.ID]metricWindow{1: {}}}
+	for _, hasQuorum := range []bool{false, true} {
+		r.recordQuorum(&cluster.Verdict{HasQuorum: cluster.Known(hasQuorum), Members: []cluster.Member{{ID: 1, Up: cluster.Known(true)}}})
+		if r.byMember[1].lacksQuorum == hasQuorum {
+			t.Errorf("the member does not follow the cluster, whose quorum is %t", hasQuorum)
+		}
+	}
+}
