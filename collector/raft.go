@@ -57,7 +57,7 @@ func collectCompactRevisions(s *sink, view *fleet.View) {
 	}
 	for _, h := range view.Hash.Hashes {
 		if !exportedMembers[h.Label] {
-			s.add(compactRevision, float64(h.CompactRevision), h.Label)
+			s.add(compactRevision, float64(max(h.CompactRevision, 0)), h.Label) // etcd reports -1 before the first compaction.
 		}
 	}
 }
