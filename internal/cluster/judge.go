@@ -197,8 +197,8 @@ func (v *Verdict) computeLags() {
 		}
 
 		target := maxIndex
-		if respondedPromptly(m) {
-			target = cmp.Or(promptIndex, maxIndex)
+		if respondedPromptly(m) && promptIndex > 0 {
+			target = max(promptIndex, m.Status.RaftIndex.Or(0))
 		}
 		lag := target - min(target, applied)
 		if lag > snapshotCatchUpEntries && m.Status.Revision == Known(maxRevision) {
