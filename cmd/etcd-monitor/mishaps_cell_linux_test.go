@@ -11,6 +11,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -282,6 +283,7 @@ func writing(c *cell) bool {
 func downloading(c *cell) bool {
 	files, err := filepath.Glob(c.path("tmp/*/*"))
 	c.ok(err)
+	files = slices.DeleteFunc(files, func(file string) bool { return filepath.Base(file) == ".lock" })
 	return (len(files) > 0 || printing(c)) && writing(c)
 }
 
