@@ -72,21 +72,50 @@ func (d *driver) cleanOnce(ctx context.Context, k keyspace, startIndex int) erro
 			return nil
 		}
 
-		// The number in each key is zero-padded, so consecutively numbered keys can be deleted as one range.
-		for from := int64(0); remainingKeys > 0; from += deleteBatchSize {
-			if ctx.Err() != nil {
-				return fmt.Errorf("%d keys are left: %w", remainingKeys, context.Cause(ctx))
-			}
-			response, err := c.do(rpc.DeleteRange, &pb.DeleteRangeRequest{Key: k.key(from), RangeEnd: k.rangeEndAt(from + deleteBatchSize)})
-			if err != nil {
-				return err
-			}
-			remainingKeys -= int64(varintField(response, deletedCountField))
-			if from > d.c.maxKeyNumber() {
-				return errors.New("found keys that this run did not write")
-			}
+		deleted, err := c.deleteKeys(k, 0, max(d.c.maxKeyNumber(), selfCheckKeys))
+		switch {
+		case err != nil && ctx.Err() != nil:
+			return fmt.Errorf("%d keys are left: %w", remainingKeys-deleted, context.Cause(ctx))
+		case err != nil:
+			return err
+		case deleted == 0:
+			return errors.New("found keys that this run did not write")
 		}
 	}
+}
+
+// deleteKeys deletes the keys whose numbers are in [from, to), and returns how many it deleted. The numbers are
+// zero-padded, so they form one range. Even an empty deletion costs a proposal, so a sparse range is halved
+// until its parts can be deleted in well-filled batches.
+func (c *caller) deleteKeys(k keyspace, from, to int64) (deleted int64, err error) {
+	response, err := c.do(rpc.Range, &pb.RangeRequest{Key: k.key(from), RangeEnd: k.rangeEndAt(to), CountOnly: true})
+	if err != nil {
+		return 0, err
+	}
+	count := int64(varintField(response, rangeCountField))
+
+	step := int64(deleteBatchSize)
+	switch sparse := count < (to-from)/4; {
+	case count <= deleteBatchSize:
+		step = to - from
+	case sparse:
+		middle := from + (to-from)/2
+		lower, err := c.deleteKeys(k, from, middle)
+		if err != nil {
+			return lower, err
+		}
+		upper, err := c.deleteKeys(k, middle, to)
+		return lower + upper, err
+	}
+
+	for ; from < to && deleted < count; from += step {
+		response, err := c.do(rpc.DeleteRange, &pb.DeleteRangeRequest{Key: k.key(from), RangeEnd: k.rangeEndAt(min(from+step, to))})
+		if err != nil {
+			return deleted, err
+		}
+		deleted += int64(varintField(response, deletedCountField))
+	}
+	return deleted, nil
 }
 
 func (w *worker) revokeLeases(c *caller) error {

@@ -37,3 +37,29 @@ func TestCleanupDeletesHighestNumberedKeys(t *testing.T) {
 		t.Errorf("%d keys are left", n)
 	}
 }
+
+func TestCleanupCostFollowsKeysNotKeySpace(t *testing.T) {
+	suite.Integration(t)
+	c := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
+
+	for _, test := range []struct {
+		keys         int64
+		distribution string
+		least, most  float64 // deletions
+	}{
+		{keys: 100, distribution: Uniform, least: 1, most: 1},
+		{keys: 1400, distribution: Uniform, least: 3, most: 4},
+		{keys: 1400, distribution: Sequential, least: 3, most: 3},
+	} {
+		cfg := configFor(t, c)
+		cfg.Type, cfg.Distribution, cfg.Ops, cfg.KeySpace = Write, test.distribution, test.keys, 5_000_000
+		var before float64
+		cfg.Ready = func() { before = c.HandledCalls(t, "DeleteRange") }
+		mustComplete(t, cfg, Operations{Succeeded: test.keys})
+
+		deletions := c.HandledCalls(t, "DeleteRange") - before
+		if left := keysLeft(t, c); left != 0 || deletions < test.least || deletions > test.most {
+			t.Errorf("%+v: %v deletions left %d keys", test, deletions, left)
+		}
+	}
+}
