@@ -47,6 +47,7 @@ func (r Report) Conclude(ctx context.Context, failure error) Report {
 
 func (r Report) decide(ctx context.Context, failure error) (outcome Outcome, reason string) {
 	definitelyMissed := func(s SLOResult) bool { return s.Asked && !s.Met && !r.tooFewSamples(s) }
+	noRatePassed := len(r.Search) > 0 && !slices.ContainsFunc(r.Search, func(s SearchStep) bool { return s.Met })
 
 	switch {
 	case failure != nil && ctx.Err() != nil:
@@ -61,6 +62,8 @@ func (r Report) decide(ctx context.Context, failure error) (outcome Outcome, rea
 		return OutcomeMissed, "an SLO was missed"
 	case r.Missed():
 		return OutcomeInconclusive, "there were too few operations to judge an SLO"
+	case noRatePassed:
+		return OutcomeMissed, "no rate passed: the run did not keep up with the starting rate of " + formatValue("throughput", r.Search[0].Rate)
 	}
 	return OutcomePassed, ""
 }

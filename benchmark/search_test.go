@@ -44,11 +44,15 @@ func TestFindRateFindsHighestSustainableRate(t *testing.T) {
 func TestRateSearchStopsIfLowestRateIsNotReached(t *testing.T) {
 	onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
 		c.Server(0).SetScript(withLatency(100 * time.Millisecond))
-		cfg.Clients, cfg.SLO.P99Seconds = 4, 60 // Eight clients manage 80 operations a second.
+		cfg.Clients = 4 // Eight clients manage 80 operations a second.
 
-		r, err := FindRate(t.Context(), cfg, Search{From: 100, Most: 2000, Step: time.Second})
-		if err != nil || len(r.Search) != 1 || r.Search[0].Met || r.Settings.Rate != 100 {
-			t.Errorf("%+v, %v", r.Search, err)
+		for _, slo := range []SLO{{P99Seconds: 60}, {AskErrorRate: true}} {
+			cfg.SLO = slo
+			r, err := FindRate(t.Context(), cfg, Search{From: 100, Most: 2000, Step: time.Second})
+			if err != nil || len(r.Search) != 1 || r.Search[0].Met || r.Settings.Rate != 100 {
+				t.Errorf("%+v, %v", r.Search, err)
+			}
+			assertPrints(t, r, "outcome: missed: no rate passed")
 		}
 	})
 }
