@@ -32,6 +32,7 @@ func (c *conn) onTick(now time.Time) {
 	for _, s := range c.streams {
 		if c.timedOut(s, now) {
 			c.end(s, c.timeoutOutcome(), now, false)
+			c.health.unanswered = true
 		}
 	}
 
@@ -65,6 +66,8 @@ func (c *conn) timeoutOutcome() outcome {
 type health struct {
 	gotData     bool // a read has returned data since the last check
 	silentSince time.Time
+	// unanswered is true if an RPC has timed out during the silence, which then continues while no RPC is in flight.
+	unanswered bool
 	// pingSent is when the outstanding ping was sent. It is zero if no ping is outstanding.
 	pingSent time.Time
 }
@@ -82,14 +85,15 @@ func (e Engine) withDefaults() Engine {
 // connection if the ping times out.
 func (c *conn) checkHealth(now time.Time) {
 	h := &c.health
+	idle := len(c.streams) == 0
 	switch {
-	case h.gotData, len(c.streams) == 0:
+	case h.gotData, idle && !h.unanswered:
 		*h = health{silentSince: now}
 	case !h.pingSent.IsZero():
 		if now.Sub(h.pingSent) >= c.keepalive.PingTimeout {
 			c.closeWithError(errPingTimeout)
 		}
-	case now.Sub(h.silentSince) >= c.keepalive.PingAfter:
+	case !idle && now.Sub(h.silentSince) >= c.keepalive.PingAfter:
 		_ = c.framer.WritePing(false, [8]byte{'a', 'l', 'i', 'v', 'e', '?'})
 		h.pingSent = now
 	}

@@ -362,3 +362,16 @@ func TestConcurrentSendAndReceive(t *testing.T) {
 		}
 	}
 }
+
+// The connection is idle for a moment whenever its calls time out together.
+func TestPingsDetectDeadPeerDespiteShortTimeout(t *testing.T) {
+	simulated.Run(t, func(t *testing.T) {
+		c := dial(t, scripted(t, (*peer).linger), func(target *rpc.Target) { target.Timeout = 4 * time.Second })
+
+		for i, want := range []codes.Code{codes.DeadlineExceeded, codes.DeadlineExceeded, codes.DeadlineExceeded, codes.Unavailable} {
+			if got := do(t, c, call())[0]; got.Code != want {
+				t.Errorf("call %d: %s %q, want %s", i, got.Code, got.Message, want)
+			}
+		}
+	})
+}
