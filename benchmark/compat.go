@@ -8,6 +8,9 @@ type Engine = string
 // GRPC returns the engine that uses grpc-go, like other etcd clients.
 func GRPC() Engine { return EngineGRPC }
 
+// SeedSLO is the earlier name of HighThroughputSLO.
+func SeedSLO() SLO { return HighThroughputSLO() }
+
 // These aliases are for programs that use an engine's connections directly. See package rpc.
 type (
 	// Target is the endpoint and settings of a connection.

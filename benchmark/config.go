@@ -121,7 +121,7 @@ func Default() Config {
 		Type: Mixed, Connections: 10, Clients: 10, KeySize: 32, ValueSize: 256, KeyPrefix: "/benchmark-test",
 		Ops: 10_000, ReadRatio: 0.7, RangeSize: 100, TxnOps: 4, Watchers: 10,
 		EndpointMode: AllEndpoints, Timeout: 5 * time.Second, CleanupTimeout: time.Minute,
-		Fuse: Fuse{QuotaShare: 0.8, Alarm: true}, MaxErrorRate: 0.01, Targets: SeedSLO(),
+		Fuse: Fuse{QuotaShare: 0.8, Alarm: true}, MaxErrorRate: 0.01, Targets: HighThroughputSLO(),
 	}
 }
 
@@ -276,6 +276,7 @@ func FromConfig(b config.Benchmark) Config {
 	c.Targets = targets
 	if b.EnforceSLO {
 		c.SLO = targets
+		c.MaxErrorRate = max(c.MaxErrorRate, b.MaxErrorRate) // Errors that the SLO allows must not fail the run.
 	}
 	return c
 }

@@ -17,10 +17,31 @@ type SLO struct {
 	AskErrorRate bool
 }
 
-// SeedSLO returns the documented default targets. They are meant for a cluster on dedicated
+// HighThroughputSLO returns the documented default targets. They are meant for a cluster on dedicated
 // machines, not for a laptop.
-func SeedSLO() SLO {
+func HighThroughputSLO() SLO {
 	return SLO{ReadThroughput: 40_000, WriteThroughput: 20_000, P99Seconds: 0.1}
+}
+
+// ApplicableSLO returns c.SLO without the throughput target for reads or writes if the workload has none.
+// Use it for targets that were chosen for all workloads, because a target that is not measured is missed.
+func (c Config) ApplicableSLO() SLO {
+	readRatio := 0.0
+	switch c.Type {
+	case Read, Ranges:
+		readRatio = 1
+	case Mixed:
+		readRatio = c.ReadRatio
+	}
+
+	slo := c.SLO
+	switch readRatio {
+	case 0:
+		slo.ReadThroughput = 0
+	case 1:
+		slo.WriteThroughput = 0
+	}
+	return slo
 }
 
 // SLOResult is the result for one target.

@@ -115,3 +115,18 @@ func TestSLOSummaryAddsDigitsForCloseValues(t *testing.T) {
 	r := Report{Operations: Operations{Succeeded: 98_999, Failed: 1001}, MaxErrors: 0.01}
 	assertPrints(t, r.Conclude(t.Context(), nil), "1.001% of the operations", "allowed 1.000%")
 }
+
+func TestApplicableSLOMatchesEveryWorkload(t *testing.T) {
+	cfg := Default()
+	cfg.SLO = HighThroughputSLO()
+	for _, cfg.Type = range Types() {
+		var reads, writes bool
+		for _, k := range newWorkload(cfg, newKeyspace(cfg, runID()), 1).kinds() {
+			reads, writes = reads || k.read, writes || !k.read
+		}
+
+		if slo := cfg.ApplicableSLO(); (slo.ReadThroughput > 0) != reads || (slo.WriteThroughput > 0) != writes {
+			t.Errorf("%s: %+v", cfg.Type, slo)
+		}
+	}
+}

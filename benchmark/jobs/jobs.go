@@ -145,14 +145,30 @@ func (b *Runner) Keep(ctx context.Context) {
 		case <-ctx.Done():
 		case <-intervalChanged:
 		case <-due:
-			for _, c := range b.clusters() {
-				plan, _ = b.currentPlan()
-				if plan.Interval > 0 && ctx.Err() == nil {
-					b.runScheduled(ctx, plan, c)
-				}
-			}
+			b.runPass(ctx)
 		}
 	}
+}
+
+// runPass benchmarks the clusters in turn. A pass can outlast a reload, so the plan and the cluster are looked
+// up again before each run.
+func (b *Runner) runPass(ctx context.Context) {
+	for _, listed := range b.clusters() {
+		plan, _ := b.currentPlan()
+		c, configured := b.cluster(listed.Name)
+		if configured && plan.Interval > 0 && ctx.Err() == nil {
+			b.runScheduled(ctx, plan, c)
+		}
+	}
+}
+
+func (b *Runner) cluster(name string) (config.Cluster, bool) {
+	for _, c := range b.clusters() {
+		if c.Name == name {
+			return c, true
+		}
+	}
+	return config.Cluster{}, false
 }
 
 func (b *Runner) stop() {
@@ -224,6 +240,7 @@ func (b *Runner) begin(c config.Cluster, startedBy string, cfg benchmark.Config)
 	b.trimRuns()
 
 	cfg.Cluster, cfg.Logger = c, b.log.With("cluster", c.Name)
+	cfg.SLO = cfg.ApplicableSLO()
 	cfg.Progress = func(p benchmark.Progress) { b.setProgress(r, p) }
 	b.running.Go(func() {
 		defer close(r.ended)
@@ -354,21 +371,20 @@ func (b *Runner) Defaults() benchmark.Config {
 // the monitoring credentials. It returns ErrRunning if the cluster is already being benchmarked,
 // and fleet.ErrUnknownCluster if the cluster is not configured.
 func (b *Runner) Start(cluster, startedBy string, cfg benchmark.Config) (Run, error) {
-	for _, c := range b.clusters() {
-		if c.Name != cluster {
-			continue
-		}
-		c, ok := c.ForOperations()
-		if !ok {
-			return Run{}, errNoOperationsCredentials
-		}
-		r, err := b.begin(c, startedBy, cfg)
-		if err != nil {
-			return Run{}, err
-		}
-		return b.snapshot(r), nil
+	c, configured := b.cluster(cluster)
+	if !configured {
+		return Run{}, fleet.ErrUnknownCluster
 	}
-	return Run{}, fleet.ErrUnknownCluster
+	c, ok := c.ForOperations()
+	if !ok {
+		return Run{}, errNoOperationsCredentials
+	}
+
+	r, err := b.begin(c, startedBy, cfg)
+	if err != nil {
+		return Run{}, err
+	}
+	return b.snapshot(r), nil
 }
 
 // Runs lists current and recent runs, newest first.

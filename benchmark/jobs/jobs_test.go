@@ -146,3 +146,46 @@ func TestScheduledRunShowsItsOutcome(t *testing.T) {
 		}
 	}
 }
+
+func TestScheduleFollowsReloadDuringPass(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	clusters := []config.Cluster{{Name: "first"}, {Name: "removed"}, {Name: "moved", Endpoints: []string{"old"}}}
+	b := New(slog.New(slog.DiscardHandler), nil, func() []config.Cluster { return clusters })
+
+	var ran []string
+	b.run = func(_ context.Context, c benchmark.Config) (benchmark.Report, error) {
+		ran = append(ran, c.Cluster.Name)
+		ran = append(ran, c.Cluster.Endpoints...)
+		clusters = []config.Cluster{{Name: "first"}, {Name: "moved", Endpoints: []string{"new"}}}
+		if c.Cluster.Name == "moved" {
+			cancel()
+		}
+		return benchmark.Report{}, nil
+	}
+	b.Follow(Plan{Interval: time.Millisecond, Config: benchmark.Default()})
+	b.Keep(ctx)
+
+	if got := strings.Join(ran, " "); got != "first moved new" {
+		t.Errorf("benchmarked %s", got)
+	}
+}
+
+func TestScheduledRunCanMeetConfiguredSLO(t *testing.T) {
+	b := New(slog.New(slog.DiscardHandler), nil, nil)
+	var got benchmark.Config
+	b.run = func(_ context.Context, c benchmark.Config) (benchmark.Report, error) {
+		got = c
+		return benchmark.Report{}, nil
+	}
+
+	settings := config.Benchmark{Type: benchmark.Write, EnforceSLO: true, ReadThroughput: 2, WriteThroughput: 1, MaxErrorRate: 0.05}
+	b.runScheduled(t.Context(), Plan{Config: benchmark.FromConfig(settings)}, config.Cluster{Name: "prod"})
+
+	if got.SLO.ReadThroughput != 0 || got.SLO.WriteThroughput != 1 {
+		t.Errorf("a run without reads has the targets %+v", got.SLO)
+	}
+	if got.MaxErrorRate != settings.MaxErrorRate {
+		t.Errorf("the run fails at an error rate of %v, which the SLO allows", got.MaxErrorRate)
+	}
+}

@@ -97,6 +97,15 @@ func (f *benchmarkFlags) config(file *config.File, kind string) (c benchmark.Con
 	if err := applyOverrides(f.overrides, &c); err != nil {
 		return c, err
 	}
+
+	// Profiles and the configuration serve all workloads, whereas a target's own flag is meant for this run.
+	applicable := c.ApplicableSLO()
+	if !f.settings.Has("slo-read-throughput") {
+		c.SLO.ReadThroughput = applicable.ReadThroughput
+	}
+	if !f.settings.Has("slo-write-throughput") {
+		c.SLO.WriteThroughput = applicable.WriteThroughput
+	}
 	return c, c.Validate()
 }
 

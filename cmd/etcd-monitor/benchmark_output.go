@@ -27,6 +27,8 @@ type pushFlags struct {
 	interval time.Duration
 	required bool
 	delete   bool
+	// skipVerifyGiven is true if the flag or its variable is set, so that false can override the file too.
+	skipVerifyGiven bool
 }
 
 func (f *pushFlags) add(cmd *kingpin.CmdClause) {
@@ -37,7 +39,11 @@ func (f *pushFlags) add(cmd *kingpin.CmdClause) {
 	cmd.Flag("pushgateway.ca-file", "File containing the CA certificates used to verify the Pushgateway.").StringVar(&f.CAFile)
 	cmd.Flag("pushgateway.cert-file", "File containing the client certificate.").StringVar(&f.CertFile)
 	cmd.Flag("pushgateway.key-file", "File containing the client certificate's private key.").StringVar(&f.KeyFile)
-	cli.SetFlag(cmd, &f.InsecureSkipVerify, "pushgateway.insecure-skip-verify", "", "Do not verify the Pushgateway's certificate.", cli.Bool)
+	cli.SetFlag(cmd, &f.InsecureSkipVerify, "pushgateway.insecure-skip-verify", "", "Do not verify the Pushgateway's certificate.",
+		func(s string) (bool, error) {
+			f.skipVerifyGiven = true
+			return cli.Bool(s)
+		})
 	cli.SetFlag(cmd, &f.interval, "pushgateway.expected-interval", "", "How often this benchmark is expected to run. "+
 		"An alert fires if results are overdue.", cli.Duration(0))
 	cmd.Flag("pushgateway.delete", "Delete the results for this cluster and benchmark type from the Pushgateway instead of "+
@@ -71,7 +77,9 @@ func (f *pushFlags) gateway(file *config.File) benchmark.Gateway {
 		p.URL = configured.URL
 		p.Username, p.PasswordFile = cmp.Or(p.Username, configured.Username), cmp.Or(p.PasswordFile, configured.PasswordFile)
 		p.CAFile, p.CertFile, p.KeyFile = cmp.Or(p.CAFile, configured.CAFile), cmp.Or(p.CertFile, configured.CertFile), cmp.Or(p.KeyFile, configured.KeyFile)
-		p.InsecureSkipVerify = p.InsecureSkipVerify || configured.InsecureSkipVerify
+		if !f.skipVerifyGiven {
+			p.InsecureSkipVerify = configured.InsecureSkipVerify
+		}
 	}
 	p.Job = cmp.Or(p.Job, configured.Job)
 	g := benchmark.GatewayOf(p)

@@ -323,3 +323,31 @@ func TestBenchmarkAcceptsTransactionAsAliasForTxn(t *testing.T) {
 		}
 	}
 }
+
+func TestBenchmarkEnforcesOnlyApplicableTargetsOfProfile(t *testing.T) {
+	c := fake.New(t, 1)
+	file := filepath.Join(t.TempDir(), "config.yml")
+	etcdtest.OK(t, os.WriteFile(file, []byte("benchmark: {slo: {enforce: true}}\n"), 0o600))
+
+	for flag, judgesReads := range map[string]bool{
+		"--slo-profile=high-throughput": false, "--slo-profile=seed": false, "--config.file=" + file: false, "--slo-read-throughput=1": true,
+	} {
+		_, out, errs := commandLine(t.Context(), "benchmark write --engine=h2 --ops=2 --rate=100 --fuse-quota-share=0", flag, "--endpoints="+c.Endpoints()[0])
+		if strings.Contains(out, "SLO read_throughput") != judgesReads || strings.Contains(out, "at least 20000/s") == judgesReads {
+			t.Errorf("%s: %s%s", flag, out, errs)
+		}
+	}
+}
+
+func TestBenchmarkFlagRestoresPushgatewayVerification(t *testing.T) {
+	gateway := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusAccepted) }))
+	defer gateway.Close()
+	file := filepath.Join(t.TempDir(), "config.yml")
+	etcdtest.OK(t, os.WriteFile(file, []byte("benchmark: {pushgateway: {insecure_skip_verify: true, url: '"+gateway.URL+"'}}\n"), 0o600))
+
+	for flag, want := range map[string]int{"": cli.ExitOK, "--no-pushgateway.insecure-skip-verify": cli.ExitFailed} {
+		if code, _, errs := commandLine(t.Context(), "benchmark --pushgateway.delete "+flag, "--config.file="+file); code != want {
+			t.Errorf("%q: exit %d, want %d: %s", flag, code, want, errs)
+		}
+	}
+}
