@@ -38,6 +38,14 @@ type FigureChange struct {
 	undecided bool // a regression can be neither confirmed nor ruled out
 }
 
+// improved reports whether the figure is better even at the worse end of its range.
+func (f FigureChange) improved() bool {
+	if f.Name == throughputFigure.name {
+		return f.Low > 0
+	}
+	return f.High < 0
+}
+
 // minSlices is the minimum number of time slices that each run needs for a comparison.
 const minSlices = 5
 
@@ -60,6 +68,7 @@ func Compare(before, after Report, allowed float64) (Comparison, error) {
 	p := runPair{
 		before: timeSlices(before, before), after: timeSlices(after, before), allowed: allowed, stalled: stalled,
 		shortBaseline: before.isShort(), contention: max(before.contention(), after.contention()),
+		keptUp: after.keptUp(), wholeRuns: wholeRunsOf(before, after),
 	}
 
 	x, y := before.Latency, after.Latency
@@ -118,8 +127,8 @@ func newFigureChange(name string, before, after *float64) FigureChange {
 }
 
 func compareErrors(before, after Report, allowed float64) FigureChange {
-	f := newFigureChange("errors", new(before.Operations.ErrorRate()), new(after.Operations.ErrorRate()))
-	newlyFailing := after.TooManyErrors() && f.After > 2*f.Before
+	f := newFigureChange("errors", new(before.failureRate()), new(after.failureRate()))
+	newlyFailing := f.After > after.MaxErrors && f.After > 2*f.Before
 	f.Worse = newlyFailing || f.After > f.Before+allowed
 	return f
 }
@@ -148,8 +157,11 @@ func timeSlices(r, baseline Report) []Point {
 	// A slice in which nothing succeeded has no latency. Treat it as the slowest slice, so that a
 	// complete stall is not overlooked.
 	for i, p := range points {
-		if p.Ops == 0 && baseline.expectsOperations(p) {
-			points[i].Ops = 1
+		if !baseline.expectsOperations(p) {
+			continue
+		}
+		points[i].Ops = max(p.Ops, 1)
+		if !p.hasLatency() {
 			points[i].Max = max(p.Seconds, valueOrZero(r.Latency.Max))
 		}
 	}

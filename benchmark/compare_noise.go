@@ -20,6 +20,8 @@ type figureSpec struct {
 	// maxAllowance is the largest loss that noise can excuse, on the scale of figureSpec.cost. It lies between
 	// the differences of most equal runs and the staged losses in testdata/runs/tuning.
 	maxAllowance float64
+	// maxShortAllowance replaces maxAllowance after a short baseline, of which only the median is steady.
+	maxShortAllowance float64
 	// spiky is true if the figure has spikes even in healthy runs. Its allowance then also covers the
 	// spread of the baseline's slices.
 	spiky bool
@@ -32,15 +34,15 @@ const pauseSlices = 2
 // percentile, its maximum latency is used instead.
 var (
 	throughputFigure = figureSpec{
-		name: "throughput", higherIsBetter: true, drift: 0.05, resolution: 0.15, maxAllowance: 0.1,
+		name: "throughput", higherIsBetter: true, drift: 0.05, resolution: 0.15, maxAllowance: 0.1, maxShortAllowance: math.MaxFloat64,
 		valueAt: func(p Point) float64 { return perSecond(p.Ops, p.Seconds) },
 	}
 	medianFigure = figureSpec{
-		name: "p50", drift: 0.05, resolution: 0.15, maxAllowance: 0.5,
+		name: "p50", drift: 0.05, resolution: 0.15, maxAllowance: 0.5, maxShortAllowance: 0.5,
 		valueAt: func(p Point) float64 { return *cmp.Or(p.P50, &p.Max) },
 	}
 	p99Figure = figureSpec{
-		name: "p99", drift: 0.15, resolution: 1, maxAllowance: 0.5, spiky: true,
+		name: "p99", drift: 0.15, resolution: 1, maxAllowance: 0.5, maxShortAllowance: math.MaxFloat64, spiky: true,
 		valueAt: func(p Point) float64 { return *cmp.Or(p.P99, &p.Max) },
 	}
 )
@@ -72,9 +74,11 @@ func (f figureSpec) costs(points []Point) []float64 {
 type runPair struct {
 	before, after []Point
 	allowed       float64
-	stalled       bool    // whether the second run stalled significantly more than the first
-	shortBaseline bool    // whether the first run lasted only a few seconds
-	contention    float64 // the higher of the two runs' CPU contention values
+	stalled       bool       // whether the second run stalled significantly more than the first
+	shortBaseline bool       // whether the first run lasted only a few seconds
+	contention    float64    // the higher of the two runs' CPU contention values
+	keptUp        bool       // whether the second run kept up with a fixed rate
+	wholeRuns     *wholeRuns // set only if a run is an older watch report
 }
 
 // judge decides whether a figure has regressed. The before and after arguments are its overall
@@ -82,6 +86,9 @@ type runPair struct {
 func (p runPair) judge(figure figureSpec, before, after *float64) FigureChange {
 	f := newFigureChange(figure.name, before, after)
 	a, b := figure.costs(p.before), figure.costs(p.after)
+	if len(b) == 0 && valueOrZero(after) > 0 {
+		b = []float64{figure.cost(*after)} // Everything that was measured came after the last whole slice.
+	}
 	if before == nil || len(a) < minSlices || len(b) == 0 {
 		f.undecided = true
 		return f
@@ -130,12 +137,26 @@ func (p runPair) addedCost(figure figureSpec, a, b []float64, overall float64) (
 	} else {
 		costIncrease = max(costIncrease, p.slowPeriodCost(figure))
 	}
+	if p.wholeRuns != nil && !figure.higherIsBetter {
+		costIncrease = p.wholeRuns.costIncrease(figure, costIncrease, overall)
+	}
 	if p.stalled {
 		costIncrease = max(costIncrease, overall)
 	}
 
-	uncertainty := math.Hypot(max(noise(a), noise(b)), max(figure.drift, p.contention))
-	return costIncrease - allowance, max(costIncrease, overall) + uncertainty
+	return costIncrease - allowance, max(costIncrease, overall) + p.uncertainty(figure, a, b)
+}
+
+// uncertainty returns how much worse than measured the second run may be, given the costs of both runs' slices.
+func (p runPair) uncertainty(figure figureSpec, a, b []float64) float64 {
+	// The schedule decides the throughput of a run that kept up, however busy its host was.
+	if figure.higherIsBetter && p.keptUp {
+		return figure.drift
+	}
+
+	// Without the limit, an erratic baseline would leave even a manifold improvement undecided.
+	variation := math.Hypot(max(noise(a), noise(b)), max(figure.drift, p.contention))
+	return min(variation, math.Log(outlierFactor))
 }
 
 // noiseAllowance returns the loss that the variation of the baseline's costs can excuse. Its outliers are
@@ -149,7 +170,7 @@ func (p runPair) noiseAllowance(figure figureSpec, costs []float64) float64 {
 	// A short run underestimates the noise, so add the assumed run-to-run variation (figure.drift).
 	// Longer runs do not get this margin, because it would widen the tolerance that the user chose.
 	if p.shortBaseline {
-		return math.Hypot(allowance, figure.drift)
+		return min(math.Hypot(allowance, figure.drift), figure.maxShortAllowance)
 	}
 	return min(allowance, figure.maxAllowance)
 }

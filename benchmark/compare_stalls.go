@@ -1,6 +1,7 @@
 package benchmark
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
@@ -26,6 +27,10 @@ func compareStalls(before, after Report, allowed float64) (f FigureChange, signi
 	typicalMaxLatency := medianOf(sliceValues(finestSlices(before, before), func(p Point) float64 { return p.Max }))
 	if typicalMaxLatency == 0 {
 		return newFigureChange("stalled", nil, nil), false
+	}
+	if before.slicesLackEvents() && !after.slicesLackEvents() {
+		// Ordinary events must not count as stalled because they are slower than the baseline's writes.
+		typicalMaxLatency = max(typicalMaxLatency, valueOrZero(cmp.Or(before.Latency.P99, before.Latency.Max)))
 	}
 	limit := max(minStall, outlierFactor*typicalMaxLatency)
 
@@ -58,7 +63,7 @@ func stalledFraction(r, baseline Report, limit float64) (fraction, deviation flo
 		switch {
 		case p.Max > limit:
 			wait = p.Max
-		case p.Ops == 0 && p.Seconds > limit && baseline.expectsOperations(p):
+		case !p.hasLatency() && p.Seconds > limit && baseline.expectsOperations(p):
 			wait = p.Seconds
 		}
 		if p.Errors > 0 && timedOut {

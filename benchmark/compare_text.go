@@ -51,9 +51,27 @@ func (c Comparison) result() string {
 	case c.unreliable:
 		return "too noisy to tell: a run is incomplete or had many errors; repeat it"
 	case c.Inconclusive():
-		return "too noisy to tell: repeat both runs with a longer --duration, on an idle host"
+		return c.describeUndecided() + ": repeat both runs with a longer --duration, on an idle host"
 	}
 	return "not worse"
+}
+
+// describeUndecided keeps an undecided figure from casting doubt on those that clearly improved.
+func (c Comparison) describeUndecided() string {
+	var improved, undecided []string
+	for _, f := range c.rows {
+		switch {
+		case f.undecided:
+			undecided = append(undecided, f.Name)
+		case f.improved():
+			improved = append(improved, f.Name)
+		}
+	}
+
+	if len(improved) == 0 {
+		return "too noisy to tell"
+	}
+	return strings.Join(improved, " and ") + " improved, but too noisy to tell for " + strings.Join(undecided, " and ")
 }
 
 func (f FigureChange) format(value float64) string {
@@ -88,6 +106,8 @@ func (f FigureChange) verdict() string {
 		return "WORSE"
 	case f.undecided:
 		return "undecided"
+	case f.improved():
+		return "better"
 	}
 	return ""
 }

@@ -33,8 +33,8 @@ type driver struct {
 
 	mu        sync.Mutex // guards the fields below
 	recorders map[recorderKey]*recorder
-	kinds     int  // number of operation kinds in the current phase
-	openLoop  bool // whether the current phase runs at a fixed rate
+	kinds     []kind // operation kinds of the current phase
+	openLoop  bool   // whether the current phase runs at a fixed rate
 	logins    map[string]*login
 	closed    bool
 	// lastConnLoss records when each endpoint last lost a connection. It is used to throttle logging.

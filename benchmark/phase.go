@@ -134,7 +134,7 @@ func (d *driver) runPhase(p *phase, limit time.Duration) (phaseResult, error) {
 	}
 
 	d.mu.Lock()
-	d.recorders, d.kinds, d.openLoop = map[recorderKey]*recorder{}, len(p.work.kinds()), p.pacer != nil
+	d.recorders, d.kinds, d.openLoop = map[recorderKey]*recorder{}, p.work.kinds(), p.pacer != nil
 	d.mu.Unlock()
 
 	cpu := startCPUMeter()

@@ -89,6 +89,8 @@ type failureCount struct {
 // several recorders to reduce lock contention.
 type recorder struct {
 	endpoint string
+	// timesEvents is true if the time slices hold the latency of watch events instead of that of operations.
+	timesEvents bool
 
 	mu sync.Mutex // guards the fields below
 	// latency has one histogram per operation kind, measured from each operation's scheduled start.
@@ -104,10 +106,10 @@ type recorder struct {
 	spare      *timeSlice
 }
 
-// timeSlice accumulates the latencies and the failure count for a short interval of a run.
+// timeSlice accumulates the latencies and the numbers of operations for a short interval of a run.
 type timeSlice struct {
-	latency *histogram
-	failed  int64
+	latency           *histogram
+	succeeded, failed int64
 }
 
 func newTimeSlice() *timeSlice { return &timeSlice{latency: newHistogram(coarseDigits)} }
@@ -115,13 +117,21 @@ func newTimeSlice() *timeSlice { return &timeSlice{latency: newHistogram(coarseD
 // moveTo merges s into the other time slice, and then resets s.
 func (s *timeSlice) moveTo(other *timeSlice) {
 	other.latency.merge(s.latency)
+	other.succeeded += s.succeeded
 	other.failed += s.failed
-	s.latency.reset()
-	s.failed = 0
+	s.reset()
 }
 
-func newRecorder(endpoint string, kinds int, openLoop bool) *recorder {
-	r := &recorder{endpoint: endpoint, failures: map[failureKey]*failureCount{}, slice: newTimeSlice(), spare: newTimeSlice()}
+func (s *timeSlice) reset() {
+	s.latency.reset()
+	s.succeeded, s.failed = 0, 0
+}
+
+func newRecorder(endpoint string, kinds []kind, openLoop bool) *recorder {
+	r := &recorder{
+		endpoint: endpoint, timesEvents: slices.ContainsFunc(kinds, func(k kind) bool { return k.derived }),
+		failures: map[failureKey]*failureCount{}, slice: newTimeSlice(), spare: newTimeSlice(),
+	}
 	for range kinds {
 		r.latency = append(r.latency, newHistogram(fineDigits))
 		if openLoop {
@@ -138,7 +148,10 @@ func newRecorder(endpoint string, kinds int, openLoop bool) *recorder {
 func (r *recorder) recordSuccess(kind int, due, started, ended int64) {
 	latency := time.Duration(ended - due)
 	r.latency[kind].add(latency)
-	r.slice.latency.add(latency)
+	r.slice.succeeded++
+	if !r.timesEvents {
+		r.slice.latency.add(latency)
+	}
 	if r.service != nil {
 		r.service[kind].add(time.Duration(ended - started))
 		r.startDelay.add(time.Duration(started - due))
@@ -167,7 +180,7 @@ func (r *recorder) takeSlice(into *timeSlice) {
 }
 
 // Point holds the results of a time slice of a run. An operation belongs to the
-// slice in which it ended.
+// slice in which it ended. The latencies are of the same kind as Report.Latency; see Deliveries.InSeries.
 type Point struct {
 	At      float64  `json:"at_seconds"` // start of the slice, relative to the start of the measurement
 	Seconds float64  `json:"seconds"`
@@ -177,6 +190,9 @@ type Point struct {
 	P99     *float64 `json:"p99_seconds"`
 	Max     float64  `json:"max_seconds"`
 }
+
+// hasLatency reports whether anything was measured. A watch run can have slices with writes but no events.
+func (p Point) hasLatency() bool { return p.Max > 0 || p.P50 != nil }
 
 // Progress is a status update that is passed to the Config.Progress callback during a run.
 type Progress struct {
@@ -252,8 +268,7 @@ func (s *series) collect(stopped <-chan struct{}) {
 // the run's progress.
 func (s *series) appendPoint(now time.Time) {
 	pt := s.point(s.pendingResults, s.startTime, now)
-	s.pendingResults.latency.reset()
-	s.pendingResults.failed = 0
+	s.pendingResults.reset()
 	s.startTime = now
 	s.points = append(s.points, pt)
 	if len(s.points) == maxPoints {
@@ -265,7 +280,7 @@ func (s *series) appendPoint(now time.Time) {
 func (s *series) point(from *timeSlice, startTime, ended time.Time) Point {
 	return Point{
 		At: startTime.Sub(s.phase.start).Seconds(), Seconds: ended.Sub(startTime).Seconds(),
-		Ops: from.latency.count(), Errors: from.failed,
+		Ops: from.succeeded, Errors: from.failed,
 		P50: from.latency.quantile(0.5), P99: from.latency.quantile(0.99), Max: from.latency.max.Seconds(),
 	}
 }

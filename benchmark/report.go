@@ -269,6 +269,9 @@ type Deliveries struct {
 	// had already been discarded.
 	Overtaken int64 `json:"overtaken"`
 	Missing   int64 `json:"missing"` // events that never arrived
+	// InSeries is true if the latencies in Report.Series and Report.Tenths are those of the events. Up to
+	// version 1.5.0, they were those of the writes.
+	InSeries bool `json:"in_series,omitempty"`
 }
 
 // SearchStep is one rate tried in a search.
@@ -371,10 +374,9 @@ func (t *totals) add(r *recorder) {
 		t.byEndpoint[r.endpoint] = newHistogram(fineDigits)
 	}
 
-	hasDerivedKind := slices.ContainsFunc(t.kinds, func(k kind) bool { return k.derived })
 	for i, s := range r.latency {
 		t.byKind[i].merge(s)
-		if t.kinds[i].derived == hasDerivedKind {
+		if t.kinds[i].derived == r.timesEvents {
 			t.total.merge(s)
 			t.byEndpoint[r.endpoint].merge(s)
 		}
@@ -429,7 +431,7 @@ func (r *run) report(result phaseResult) Report {
 		rep.Conflicts = new(w.conflicts.Load())
 	case *watchedWrites:
 		rep.Deliveries = &Deliveries{
-			Received: w.receivedEvents.Load(), Overtaken: w.lateEvents.Load(), Missing: result.undeliveredEvents,
+			Received: w.receivedEvents.Load(), Overtaken: w.lateEvents.Load(), Missing: result.undeliveredEvents, InSeries: true,
 		}
 	}
 	return rep

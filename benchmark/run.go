@@ -223,6 +223,9 @@ func (r *run) load() (phaseResult, error) {
 	if r.watchers != nil && err == nil {
 		result.undeliveredEvents = r.watchers.drain(result.succeeded(), r.c.Timeout)
 	}
+	if result.undeliveredEvents > 0 {
+		err = context.Cause(r.ctx) // A failed watch or an interrupt may have cut the wait short.
+	}
 	if p.pacer != nil && err == nil {
 		result.neverSent = plannedOps - result.started
 	}

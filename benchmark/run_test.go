@@ -115,7 +115,7 @@ func TestReportMatchesServerRequestCounts(t *testing.T) {
 			want := cfg.Ops
 			if test.kind == Watch {
 				want *= int64(cfg.Watchers)
-				if *r.Deliveries != (Deliveries{Received: want}) {
+				if *r.Deliveries != (Deliveries{Received: want, InSeries: true}) {
 					t.Errorf("%+v of %d deliveries", *r.Deliveries, want)
 				}
 			}

@@ -73,9 +73,16 @@ func (w *watchedWrites) begin(o *op) {
 type watchers struct {
 	driver *driver
 	work   *watchedWrites
-	conns  []*grpc.ClientConn
+	conns  []watchConn
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
+}
+
+// watchConn is a connection that carries watch streams.
+type watchConn struct {
+	*grpc.ClientConn
+
+	endpoint string
 }
 
 // newWatchers opens the watch streams on the run's keys, and waits until etcd has confirmed them all.
@@ -91,21 +98,42 @@ func newWatchers(d *driver, w *watchedWrites, k keyspace) (*watchers, error) {
 	return ws, nil
 }
 
-func (ws *watchers) add(ctx context.Context, i int, k keyspace) error {
+// connect returns the connection for watcher i. The first watchers open the connections, and the rest share them.
+func (ws *watchers) connect(i int) (watchConn, error) {
+	if i >= ws.driver.c.Connections {
+		return ws.conns[i%len(ws.conns)], nil
+	}
+
 	endpoint, err := ws.driver.observer.endpointFor(i)
+	if err != nil {
+		return watchConn{}, err
+	}
+	conn, err := ws.dial(endpoint)
+	if err != nil {
+		return watchConn{}, fmt.Errorf("endpoint %s: %w", endpoint, err)
+	}
+	ws.conns = append(ws.conns, watchConn{ClientConn: conn, endpoint: endpoint})
+	return ws.conns[i], nil
+}
+
+// add starts watcher i. Its stream lasts for the whole run, so a timer limits the start instead of a deadline.
+func (ws *watchers) add(ctx context.Context, i int, k keyspace) error {
+	conn, err := ws.connect(i)
 	if err != nil {
 		return err
 	}
 
-	if i < ws.driver.c.Connections {
-		conn, err := ws.dial(endpoint)
-		if err != nil {
-			return fmt.Errorf("endpoint %s: %w", endpoint, err)
-		}
-		ws.conns = append(ws.conns, conn)
+	limit := ws.driver.c.Cluster.DialTimeout + ws.driver.c.Timeout
+	timer := time.AfterFunc(limit, ws.cancel)
+	err = ws.start(ctx, conn, i, k)
+	if inTime := timer.Stop(); !inTime {
+		return fmt.Errorf("endpoint %s: no response within %v", conn.endpoint, limit)
 	}
-	conn := ws.conns[i%len(ws.conns)]
+	return err
+}
 
+func (ws *watchers) start(ctx context.Context, conn watchConn, i int, k keyspace) error {
+	endpoint := conn.endpoint
 	token, err := ws.driver.login(ctx, endpoint)
 	if err != nil {
 		return err
@@ -213,7 +241,10 @@ func (w *watchedWrites) recordEvent(r *recorder, p *phase, value []byte, now tim
 		w.lateEvents.Add(1)
 		return
 	}
-	r.latency[1].add(time.Duration(p.since(now) - entry.due.Load()))
+
+	latency := time.Duration(p.since(now) - entry.due.Load())
+	r.latency[1].add(latency)
+	r.slice.latency.add(latency)
 }
 
 // drain waits until every watcher has received an event for every write, or until the time limit

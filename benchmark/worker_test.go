@@ -24,7 +24,7 @@ func (c *recordingConn) Close() error        { return nil }
 // and waits for it if necessary.
 func TestUnsentCallIsRetriedOnNewConnection(t *testing.T) {
 	for _, moved := range []bool{true, false} {
-		d := &driver{observer: &observer{initialEndpoints: []string{"a"}}, recorders: map[recorderKey]*recorder{}, kinds: 1}
+		d := &driver{observer: &observer{initialEndpoints: []string{"a"}}, recorders: map[recorderKey]*recorder{}, kinds: []kind{{}}}
 		w := newWorker(d, 0, 1)
 		w.phase = newPhase(&singleCall{}, 1)
 		w.freeSlots = nil

@@ -90,6 +90,10 @@ type watchServer struct {
 }
 
 func (w watchServer) Watch(stream pb.Watch_WatchServer) error {
+	if serve := w.script().Watch; serve != nil {
+		return serve(stream)
+	}
+
 	for {
 		if _, err := stream.Recv(); err != nil {
 			return err

@@ -40,6 +40,10 @@ type Script struct {
 	Status func(*pb.StatusResponse)
 	Range  func(*pb.RangeRequest, *pb.RangeResponse)
 	List   func(*pb.MemberListResponse)
+	// Put is called for each accepted write. The request is nil for a transaction.
+	Put func(*pb.PutRequest)
+	// Watch, if set, serves the watch streams.
+	Watch func(pb.Watch_WatchServer) error
 	// RewriteBytes replaces the encoded response.
 	RewriteBytes func(method string, answer []byte) []byte
 	// Fault is called with the kind of each request, such as "KV/Range serializable health". It returns the

@@ -49,9 +49,12 @@ func (s services) Range(_ context.Context, req *pb.RangeRequest) (*pb.RangeRespo
 	return r, nil
 }
 
-func (s services) Put(context.Context, *pb.PutRequest) (*pb.PutResponse, error) {
+func (s services) Put(_ context.Context, req *pb.PutRequest) (*pb.PutResponse, error) {
 	if s.cluster.viewOf(s.ID).noSpace {
 		return nil, rpctypes.ErrGRPCNoSpace
+	}
+	if notify := s.script().Put; notify != nil {
+		notify(req)
 	}
 
 	s.cluster.mu.Lock()
