@@ -823,7 +823,7 @@ groups:
           max by (cluster, member, alarm) (etcd_monitor_member_alarm_active) == 1
           or (
             # No member responds, and the alarm was active when last seen.
-            min by (cluster, member, alarm) (last_over_time(etcd_monitor_member_alarm_active[1h])) == 1
+            min by (cluster, member, alarm) (last_over_time(etcd_monitor:alarm_active[1h])) == 1
             and on (cluster) max by (cluster) (etcd_monitor_cluster_up) == 0
           )
           or (
@@ -1774,7 +1774,8 @@ groups:
       # This is per member, to distinguish one slow member from a slow cluster. With only one probe
       # every ten seconds, the 99th percentile is a single sample, so at least two must be slow.
       # Interpolation can lift the percentile above a limit that lies inside a bucket, so some probes
-      # must be beyond that bucket. A percentile beyond the last bucket is reported as its bound, 5 s.
+      # must be beyond that bucket, or keep failing for longer than one episode stays in the rate.
+      # A percentile beyond the last bucket is reported as its bound, 5 s.
       # The timeouts of a member that was down raise its percentile, but must not fire this alert.
       - alert: EtcdProbeLatencyHigh
         expr: >-
@@ -1783,7 +1784,10 @@ groups:
             or etcd_monitor:probe_latency_seconds:p99 >= 5
           )
           and on (cluster, member, op) (etcd_monitor:probes_answered:rate5m >= 0.12 or etcd_monitor:probes_slow:rate5m > 1.5 / 300)
-          unless on (cluster, member, op) etcd_monitor:probes_slow:rate5m < 0.001 * etcd_monitor:probes_answered:rate5m
+          unless on (cluster, member, op) (
+            etcd_monitor:probes_slow:rate5m < 0.001 * etcd_monitor:probes_answered:rate5m
+            unless on (cluster, member, op) min_over_time(etcd_monitor:probes_failed:rate5m[6m]) > 0
+          )
           unless on (cluster, member, op) (etcd_monitor:probes_bad:rate5m < 0.01 * etcd_monitor:probes:rate5m and etcd_monitor:probes_failed:rate5m > 0)
           unless on (cluster, member) max_over_time(etcd_monitor_member_defrag_inflight[10m]) == 1
         for: 5m
@@ -3170,11 +3174,11 @@ groups:
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: digest_failed, type: monitoring}
         annotations:
-          summary: 'etcd-monitor cannot read metrics from {{ $labels.member }} in etcd cluster {{ $labels.cluster }} ({{ $labels.reason }}).'
+          summary: 'etcd-monitor cannot read metrics from {{ or $labels.member "a member" }} in etcd cluster {{ $labels.cluster }} ({{ $labels.reason }}).'
           description: >-
             The member's own metrics cannot be read: {{ $labels.reason }}. Alerts on its disk, requests, watchers,
             memory and file descriptors cannot fire.
-          resolved: 'etcd-monitor was unable to read the metrics of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }}.'
+          resolved: 'etcd-monitor was unable to read the metrics of {{ with $labels.member }}member {{ . }}{{ else }}a member{{ end }} of etcd cluster {{ $labels.cluster }}.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
@@ -3399,6 +3403,16 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMetricsMissing.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
+      # The alarms, while a member responds. An alarm that names no current member loses its series
+      # when it is disarmed, so this records a 0 for it. The PrometheusRule that contains
+      # EtcdAlarmActive has no room for this rule.
+      - record: etcd_monitor:alarm_active
+        expr: >-
+          min by (cluster, member, alarm) (
+            etcd_monitor_member_alarm_active
+            or on (cluster, member, alarm) (0 * last_over_time(etcd_monitor_member_alarm_active[1h]) and on (cluster) etcd_monitor_member_alarm_active)
+          )
+
       # With one scrape of /probe for each cluster, an exporter and its clusters are separate targets,
       # and no label connects them. These are the clusters' targets, until an hour after their removal.
       # The value is the time when they last responded.
@@ -3416,12 +3430,12 @@ groups:
           unless on (job, instance) last_over_time(etcd_monitor_build_info[1h])
 
       # A target that has never been up can be recognised as an exporter only by its job name.
-      # EtcdMonitorDown covers exporters that were up before, and the case that there is none at all.
+      # EtcdMonitorDown covers exporters and /probe targets that were up before, and the case that there is none at all.
       - alert: EtcdMonitorNeverUp
         expr: >-
           max by (job, instance) (up{job=~".*etcd-monitor([^a-z].*)?", job!~".*etcd-monitor-(operator|benchmark).*", via!="proxy"}) == 0
           and on () etcd_monitor_build_info
-          unless on (job, instance) ALERTS{alertname="EtcdMonitorDown"}
+          unless on (job, instance) (ALERTS{alertname="EtcdMonitorDown"} or etcd_monitor:probe_target)
         for: 15m
         labels: {severity: warning, origin: exporter, kind: monitor_never_up, type: monitoring}
         annotations:

@@ -838,8 +838,30 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerHeartbeatSendFailures.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
+        # The round trip to each connected peer. A peer that is down keeps its last average, and a
+        # removed one gives NaN.
+        - record: etcd_server:peer_round_trip_seconds:p25
+          expr: >-
+            max by (cluster, job, via, instance, server_id) (label_replace(
+              histogram_quantile(0.25, rate(etcd_network_peer_round_trip_time_seconds_bucket[5m])) >= 0
+              or histogram_quantile(0.25, rate(etcd_network_peer_round_trip_time_seconds[5m])) >= 0
+            , "server_id", "$1", "To", "(.*)"))
+            unless on (cluster, job, instance, server_id) label_replace(etcd_network_active_peers == 0, "server_id", "$1", "Remote", "(.*)")
+
+        # The longest round trip that a read through the member needs.
+        # Tested in internal/ruletest/regions_test.go.
+        - record: etcd_server:quorum_round_trip_seconds
+          expr: |-
+            max by (cluster, job, via, instance) (
+              # The member forms a majority with the nearer half of its peers.
+              etcd_server:peer_round_trip_seconds:p25
+                <= on (cluster, job, via, instance) group_left () quantile by (cluster, job, via, instance) (0.5, etcd_server:peer_round_trip_seconds:p25)
+              # It needs the leader at any distance.
+              or (etcd_server:peer_round_trip_seconds:p25 and on (cluster, via, server_id) etcd_server:leader)
+            )
+
         # etcd counts a request as slow if it takes more than 100 ms, including the up to four round
-        # trips that a read waits for. If a peer is that far away, only the slow requests that reads
+        # trips that a read waits for. If they take that long, only the slow requests that reads
         # cannot account for are counted. Health checks read without gRPC, so one a second is allowed
         # for. EtcdServerPeerRoundTripSlow judges the distance itself.
         - alert: EtcdServerSlowApplies
@@ -850,10 +872,7 @@ spec:
                 rate(etcd_server_slow_apply_total[5m]) - on (cluster, job, instance) group_left () sum by (cluster, job, instance) (
                   max by (cluster, job, instance, grpc_method, grpc_code) (rate(grpc_server_handled_total{grpc_method=~"Range|RangeStream|Txn"}[5m]))
                 ) <= 1.1
-                and on (cluster, job, instance) (
-                  histogram_quantile(0.25, rate(etcd_network_peer_round_trip_time_seconds_bucket[5m]))
-                  or histogram_quantile(0.25, rate(etcd_network_peer_round_trip_time_seconds[5m]))
-                ) > 0.0256
+                and on (cluster, job, instance) etcd_server:quorum_round_trip_seconds > 0.0256
               )
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           for: 10m
@@ -878,10 +897,7 @@ spec:
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               increase(etcd_server_slow_read_indexes_total[5m]) > 5
               unless on (cluster, job, instance) changes(etcd_server_leader_changes_seen_total[5m]) > 0
-              unless on (cluster, job, instance) (
-                histogram_quantile(0.25, rate(etcd_network_peer_round_trip_time_seconds_bucket[5m]))
-                or histogram_quantile(0.25, rate(etcd_network_peer_round_trip_time_seconds[5m]))
-              ) > 0.2048
+              unless on (cluster, job, instance) etcd_server:quorum_round_trip_seconds > 0.2048
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           for: 6m
           labels: {severity: warning, origin: native, kind: slow_read_index, type: high_latency}
@@ -2080,7 +2096,7 @@ spec:
               and up{job=~".*etcd.*"} offset 5m == 0
               unless on (cluster, job, instance) etcd_server:target
               unless on (job) (up{job=~".*etcd.*"} == 1 unless on (job) etcd_server_id)
-              unless on (job, instance) ALERTS{alertname="EtcdMonitorDown"}
+              unless on (job, instance) (ALERTS{alertname="EtcdMonitorDown"} or etcd_monitor:probe_target)
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
             unless on (cluster) ALERTS{alertname=~"EtcdServerMemberMissing|EtcdServerClusterUnreachable|EtcdClusterUnreachable"}
           for: 10m

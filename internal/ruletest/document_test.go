@@ -103,7 +103,7 @@ var (
 	recurs = regexp.MustCompile(`\{\{ if printf .*?\{\{ else \}\}(.*?)\{\{ end \}\}`)
 	maybe  = regexp.MustCompile(`\{\{ with \$labels\.(\w+) \}\} \{\{ \. \}\}\{\{ end \}\}`)
 	looked = regexp.MustCompile(`\{\{ with printf .*\{\{ end \}\}`)
-	first  = regexp.MustCompile(`\{\{ or \$labels\.(\w+)(?: \$labels\.\w+)+ \}\}`)
+	first  = regexp.MustCompile(`\{\{ or \$labels\.(\w+)(?: \$labels\.\w+| "[^"]*")+ \}\}`)
 	label  = regexp.MustCompile(`\{\{ \$labels\.(\w+)(?: \| \w+)? \}\}`)
 	value  = regexp.MustCompile(`\{\{ \$value(?: \| [^{}]+)? \}\}`)
 )

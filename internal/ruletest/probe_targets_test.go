@@ -2,6 +2,7 @@ package ruletest
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -85,6 +86,25 @@ func TestProbeTargetsPageOnceForEachExporter(t *testing.T) {
 `, c.series, expectMonitorDown("critical", c.pages), expectMonitorDown("warning", c.warnings), c.unseen))
 		})
 	}
+}
+
+// Without helper alerts, no EtcdMonitorDown names the /probe targets of an exporter that has stopped.
+func TestProbeTargetsThatWereUpAreNotReportedAsNeverUp(t *testing.T) {
+	suite.Rules(t)
+	t.Parallel()
+	var (
+		steady = targetLife{metrics: "1x30", up: "1x30"}
+		fails  = targetLife{metrics: "1x2 stale", up: "1x2 0x28"}
+		never  = targetLife{metrics: "_", up: "0x30"}
+	)
+	series := fails.exporter("a") + steady.exporter("b") +
+		fails.probe("etcd-clusters", "east") + fails.probe("etcd-monitor-clusters", "west") +
+		never.probe("etcd-clusters", "north") + never.probe("etcd-monitor-clusters", "south")
+
+	all := slices.Concat(rulesOf(t, exporterRules), rulesOf(t, nativeRules))
+	all = slices.DeleteFunc(all, func(r rule) bool { return r.Labels["severity"] == "none" })
+	judge(t, all, "1m", series+"\n",
+		expectation("30m", `group by (instance) (ALERTS{alertname=~".*NeverUp",alertstate="firing"})`, `instance="north"`, `instance="south"`))
 }
 
 // expectMonitorDown returns a test of the instances for which EtcdMonitorDown has fired, and of when it began.

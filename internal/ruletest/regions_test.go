@@ -79,3 +79,50 @@ func TestNativeRulesAllowForDistantRegions(t *testing.T) {
 		`cluster="slow writes",kind="slow_applies"`, `cluster="large reads nearby",kind="slow_applies"`,
 		`cluster="broken link",kind="peer_round_trip_slow"`))
 }
+
+// A distant peer delays a member's reads only if it is the leader, or if a majority needs it.
+func TestDistantMinorityDoesNotHideSlowRequests(t *testing.T) {
+	suite.Rules(t)
+	t.Parallel()
+	const near, far = 0.002, 0.3
+	requests := seriesWith("etcd_server_slow_apply_total", "0+VALUEx8", "etcd_server_slow_read_indexes_total", "0+VALUEx8",
+		`grpc_server_handled_total grpc_method="Range"`, "0+600x8")
+
+	var inputs strings.Builder
+	var want []string
+	for _, c := range []struct {
+		name   string
+		peers  []float64 // round trips in seconds; the index is the peer's ID
+		leader string
+		down   string
+		warns  bool
+	}{
+		{name: "leads nearby", peers: []float64{near, far}, leader: "self", warns: true},
+		{name: "follows nearby", peers: []float64{near, near, far, far}, leader: "0", warns: true},
+		{name: "distant leader", peers: []float64{near, far}, leader: "1"},
+		{name: "distant majority", peers: []float64{near, far, far, far}, leader: "0"},
+		{name: "neighbour down", peers: []float64{near, far}, leader: "self", down: "0"},
+	} {
+		labels := fmt.Sprintf(`cluster=%q,job="etcd",instance="self"`, c.name)
+		inputs.WriteString(requests(labels, 60))
+		for id, roundTrip := range c.peers {
+			roundTrips := durationsOf("etcd_network_peer_round_trip_time_seconds", fmt.Sprintf(`,To="%d"`, id), peerBounds)
+			inputs.WriteString(roundTrips(labels, roundTrip))
+		}
+		if c.down != "" {
+			inputs.WriteString(input("etcd_network_active_peers", fmt.Sprintf("%s,Remote=%q", labels, c.down), "0x8"))
+		}
+
+		leader := fmt.Sprintf(`cluster=%q,job="etcd",instance=%q`, c.name, c.leader)
+		inputs.WriteString(input("etcd_server_is_leader", leader, "1x8"))
+		inputs.WriteString(input("etcd_server_id", fmt.Sprintf("%s,server_id=%q", leader, c.leader), "1x8"))
+
+		if c.warns {
+			want = append(want, fmt.Sprintf("cluster=%q", c.name))
+		}
+	}
+
+	judge(t, rulesOf(t, nativeRules), "1m", inputs.String(),
+		expectation("8m", `group by (cluster) (ALERTS{alertname="EtcdServerSlowApplies"})`, want...)+
+			expectation("8m", `group by (cluster) (ALERTS{alertname="EtcdServerSlowReadIndex"})`, want...))
+}

@@ -81,6 +81,16 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMetricsMissing.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
+      # The alarms, while a member responds. An alarm that names no current member loses its series
+      # when it is disarmed, so this records a 0 for it. The PrometheusRule that contains
+      # EtcdAlarmActive has no room for this rule.
+      - record: etcd_monitor:alarm_active
+        expr: >-
+          min by (cluster, member, alarm) (
+            etcd_monitor_member_alarm_active
+            or on (cluster, member, alarm) (0 * last_over_time(etcd_monitor_member_alarm_active[1h]) and on (cluster) etcd_monitor_member_alarm_active)
+          )
+
       # With one scrape of /probe for each cluster, an exporter and its clusters are separate targets,
       # and no label connects them. These are the clusters' targets, until an hour after their removal.
       # The value is the time when they last responded.
@@ -98,12 +108,12 @@ groups:
           unless on (job, instance) last_over_time(etcd_monitor_build_info[1h])
 
       # A target that has never been up can be recognised as an exporter only by its job name.
-      # EtcdMonitorDown covers exporters that were up before, and the case that there is none at all.
+      # EtcdMonitorDown covers exporters and /probe targets that were up before, and the case that there is none at all.
       - alert: EtcdMonitorNeverUp
         expr: >-
           max by (job, instance) (up{job=~".*etcd-monitor([^a-z].*)?", job!~".*etcd-monitor-(operator|benchmark).*", via!="proxy"}) == 0
           and on () etcd_monitor_build_info
-          unless on (job, instance) ALERTS{alertname="EtcdMonitorDown"}
+          unless on (job, instance) (ALERTS{alertname="EtcdMonitorDown"} or etcd_monitor:probe_target)
         for: 15m
         labels: {severity: warning, origin: exporter, kind: monitor_never_up, type: monitoring}
         annotations:

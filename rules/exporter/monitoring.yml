@@ -392,11 +392,11 @@ groups:
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: digest_failed, type: monitoring}
         annotations:
-          summary: 'etcd-monitor cannot read metrics from {{ $labels.member }} in etcd cluster {{ $labels.cluster }} ({{ $labels.reason }}).'
+          summary: 'etcd-monitor cannot read metrics from {{ or $labels.member "a member" }} in etcd cluster {{ $labels.cluster }} ({{ $labels.reason }}).'
           description: >-
             The member's own metrics cannot be read: {{ $labels.reason }}. Alerts on its disk, requests, watchers,
             memory and file descriptors cannot fire.
-          resolved: 'etcd-monitor was unable to read the metrics of member {{ $labels.member }} of etcd cluster {{ $labels.cluster }}.'
+          resolved: 'etcd-monitor was unable to read the metrics of {{ with $labels.member }}member {{ . }}{{ else }}a member{{ end }} of etcd cluster {{ $labels.cluster }}.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md

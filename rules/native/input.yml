@@ -86,7 +86,7 @@ groups:
             and up{job=~".*etcd.*"} offset 5m == 0
             unless on (cluster, job, instance) etcd_server:target
             unless on (job) (up{job=~".*etcd.*"} == 1 unless on (job) etcd_server_id)
-            unless on (job, instance) ALERTS{alertname="EtcdMonitorDown"}
+            unless on (job, instance) (ALERTS{alertname="EtcdMonitorDown"} or etcd_monitor:probe_target)
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           unless on (cluster) ALERTS{alertname=~"EtcdServerMemberMissing|EtcdServerClusterUnreachable|EtcdClusterUnreachable"}
         for: 10m

@@ -17,6 +17,18 @@ tests:
       - {eval_time: 95m, expr: 'count by (member) (ALERTS{alertname="EtcdAlarmActive",alertstate="firing"})', exp_samples: [{value: 1, labels: '{member="m1"}'}]}
       - {eval_time: 103m, expr: 'ALERTS{alertname="EtcdAlarmActive"}', exp_samples: []}
 
+  # The series of an alarm without a current member disappears when the alarm is disarmed.
+  - name: a disarmed alarm does not return with an outage
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x19 0x5'}
+      - {series: 'etcd_monitor_member_alarm_active{cluster="prod",member="m1",alarm="CORRUPT",instance="a:8080",job="etcd-monitor"}', values: '0x19 stale'}
+      - {series: 'etcd_monitor_member_alarm_active{cluster="prod",member="removed",alarm="CORRUPT",instance="a:8080",job="etcd-monitor"}', values: '1x3 stale'}
+      - {series: 'etcd_monitor_member_alarm_active{cluster="prod",alarm="CORRUPT",instance="a:8080",job="etcd-monitor"}', values: '1x3 stale'}
+    promql_expr_test:
+      - {eval_time: 3m, expr: 'count(ALERTS{alertname="EtcdAlarmActive"})', exp_samples: [{value: 2}]}
+      - {eval_time: 24m, expr: 'ALERTS{alertname="EtcdAlarmActive"}', exp_samples: []}
+
   - name: an alarm pages immediately
     interval: 30s
     input_series:

@@ -82,3 +82,21 @@ tests:
               run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=two
+
+  - name: a metrics URL that has never responded belongs to no known member
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor_member_digest_error{cluster="prod",endpoint="http://m1:2381",reason="refused",instance="a:8080",job="etcd-monitor"}', values: '1x5'}
+    alert_rule_test:
+      - alertname: EtcdMonitorScrapeErrors
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {cluster: prod, reason: refused, severity: warning, origin: exporter, kind: digest_failed, type: monitoring}
+            exp_annotations:
+              summary: etcd-monitor cannot read metrics from a member in etcd cluster prod (refused).
+              description: "The member's own metrics cannot be read: refused. Alerts on its disk, requests, watchers, memory and file descriptors cannot fire."
+              resolved: etcd-monitor was unable to read the metrics of a member of etcd cluster prod.
+              command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
+              run_on: the exporter's host, as root
+              runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
+              dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod

@@ -575,7 +575,7 @@ groups:
           max by («cluster:», member, alarm«keep:, LABEL») (etcd_monitor_member_alarm_active) == 1
           or (
             # No member responds, and the alarm was active when last seen.
-            min by («cluster:», member, alarm«keep:, LABEL») (last_over_time(etcd_monitor_member_alarm_active[1h])) == 1
+            min by («cluster:», member, alarm«keep:, LABEL») (last_over_time(etcd_monitor:alarm_active[1h])) == 1
             and on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_up) == 0
           )
           or (
@@ -1332,7 +1332,10 @@ groups:
           (
             etcd_monitor:probe_latency_seconds:p99 > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="max_latency_seconds"}
             or etcd_monitor:probe_latency_seconds:p99 >= 5
-          ) and on («cluster:», member, op«keep:, LABEL») (etcd_monitor:probes_answered:rate5m >= 0.12 or etcd_monitor:probes_slow:rate5m > 1.5 / 300) unless on («cluster:», member, op«keep:, LABEL») etcd_monitor:probes_slow:rate5m < 0.001 * etcd_monitor:probes_answered:rate5m unless on («cluster:», member, op«keep:, LABEL») (etcd_monitor:probes_bad:rate5m < 0.01 * etcd_monitor:probes:rate5m and etcd_monitor:probes_failed:rate5m > 0) unless on («cluster:», member«keep:, LABEL») max_over_time(etcd_monitor_member_defrag_inflight[10m]) == 1
+          ) and on («cluster:», member, op«keep:, LABEL») (etcd_monitor:probes_answered:rate5m >= 0.12 or etcd_monitor:probes_slow:rate5m > 1.5 / 300) unless on («cluster:», member, op«keep:, LABEL») (
+            etcd_monitor:probes_slow:rate5m < 0.001 * etcd_monitor:probes_answered:rate5m
+            unless on («cluster:», member, op«keep:, LABEL») min_over_time(etcd_monitor:probes_failed:rate5m[6m]) > 0
+          ) unless on («cluster:», member, op«keep:, LABEL») (etcd_monitor:probes_bad:rate5m < 0.01 * etcd_monitor:probes:rate5m and etcd_monitor:probes_failed:rate5m > 0) unless on («cluster:», member«keep:, LABEL») max_over_time(etcd_monitor_member_defrag_inflight[10m]) == 1
         for: 5m
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: latency_high, type: high_latency}
@@ -2408,10 +2411,10 @@ groups:
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: digest_failed, type: monitoring}
         annotations:
-          summary: 'etcd-monitor cannot read metrics from {{ $labels.member }} in etcd cluster {{ $labels.«cluster:» }} ({{ $labels.reason }}).'
+          summary: 'etcd-monitor cannot read metrics from {{ or $labels.member "a member" }} in etcd cluster {{ $labels.«cluster:» }} ({{ $labels.reason }}).'
           description: >-
             The member's own metrics cannot be read: {{ $labels.reason }}. Alerts on its disk, requests, watchers, memory and file descriptors cannot fire.
-          resolved: 'etcd-monitor was unable to read the metrics of member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }}.'
+          resolved: 'etcd-monitor was unable to read the metrics of {{ with $labels.member }}member {{ . }}{{ else }}a member{{ end }} of etcd cluster {{ $labels.«cluster:» }}.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
@@ -2604,6 +2607,12 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMetricsMissing.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
+      - record: etcd_monitor:alarm_active
+        expr: |-
+          min by («cluster:», member, alarm«keep:, LABEL») (
+            etcd_monitor_member_alarm_active
+            or on («cluster:», member, alarm«keep:, LABEL») (0 * last_over_time(etcd_monitor_member_alarm_active[1h]) and on («cluster:»«keep:, LABEL») etcd_monitor_member_alarm_active)
+          )
       - record: etcd_monitor:probe_target
         expr: |-
           max by («cluster:», job, instance«keep:, LABEL») (
@@ -2617,7 +2626,7 @@ groups:
           unless on (job, instance) last_over_time(etcd_monitor_build_info[1h])
       - alert: EtcdMonitorNeverUp
         expr: |-
-          max by (job, instance«keep:, LABEL») (up{job=~".*etcd-monitor([^a-z].*)?", job!~".*etcd-monitor-(operator|benchmark).*", via!="proxy"}) == 0 and on () etcd_monitor_build_info unless on (job, instance) ALERTS{alertname="EtcdMonitorDown"}
+          max by (job, instance«keep:, LABEL») (up{job=~".*etcd-monitor([^a-z].*)?", job!~".*etcd-monitor-(operator|benchmark).*", via!="proxy"}) == 0 and on () etcd_monitor_build_info unless on (job, instance) (ALERTS{alertname="EtcdMonitorDown"} or etcd_monitor:probe_target)
         for: 15m
         labels: {severity: warning, origin: exporter, kind: monitor_never_up, type: monitoring}
         annotations:

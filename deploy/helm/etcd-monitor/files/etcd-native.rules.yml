@@ -612,6 +612,21 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerHeartbeatSendFailures.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
+      - record: etcd_server:peer_round_trip_seconds:p25
+        expr: |-
+          max by («cluster:», job, via, instance, server_id«keep:, LABEL») (label_replace(
+            histogram_quantile(0.25, rate(etcd_network_peer_round_trip_time_seconds_bucket«selector:{SELECTOR}»[5m])) >= 0
+            or histogram_quantile(0.25, rate(etcd_network_peer_round_trip_time_seconds«selector:{SELECTOR}»[5m])) >= 0
+          , "server_id", "$1", "To", "(.*)")) unless on («cluster:», job, instance, server_id«keep:, LABEL») label_replace(etcd_network_active_peers«selector:{SELECTOR}» == 0, "server_id", "$1", "Remote", "(.*)")
+      - record: etcd_server:quorum_round_trip_seconds
+        expr: |-
+          max by («cluster:», job, via, instance«keep:, LABEL») (
+            # The member forms a majority with the nearer half of its peers.
+            etcd_server:peer_round_trip_seconds:p25
+              <= on («cluster:», job, via, instance«keep:, LABEL») group_left () quantile by («cluster:», job, via, instance«keep:, LABEL») (0.5, etcd_server:peer_round_trip_seconds:p25)
+            # It needs the leader at any distance.
+            or (etcd_server:peer_round_trip_seconds:p25 and on («cluster:», via, server_id«keep:, LABEL») etcd_server:leader)
+          )
       - alert: EtcdServerSlowApplies
         expr: |-
           max by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
@@ -620,10 +635,7 @@ groups:
               rate(etcd_server_slow_apply_total«selector:{SELECTOR}»[5m]) - on («cluster:», job, instance«keep:, LABEL») group_left () sum by («cluster:», job, instance«keep:, LABEL») (
                 max by («cluster:», job, instance, grpc_method, grpc_code«keep:, LABEL») (rate(grpc_server_handled_total{«selector:SELECTOR,»grpc_method=~"Range|RangeStream|Txn"}[5m]))
               ) <= 1.1
-              and on («cluster:», job, instance«keep:, LABEL») (
-                histogram_quantile(0.25, rate(etcd_network_peer_round_trip_time_seconds_bucket«selector:{SELECTOR}»[5m]))
-                or histogram_quantile(0.25, rate(etcd_network_peer_round_trip_time_seconds«selector:{SELECTOR}»[5m]))
-              ) > 0.0256
+              and on («cluster:», job, instance«keep:, LABEL») etcd_server:quorum_round_trip_seconds > 0.0256
             )
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
         for: 10m
@@ -643,10 +655,7 @@ groups:
           max by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
             increase(etcd_server_slow_read_indexes_total«selector:{SELECTOR}»[5m]) > 5
             unless on («cluster:», job, instance«keep:, LABEL») changes(etcd_server_leader_changes_seen_total«selector:{SELECTOR}»[5m]) > 0
-            unless on («cluster:», job, instance«keep:, LABEL») (
-              histogram_quantile(0.25, rate(etcd_network_peer_round_trip_time_seconds_bucket«selector:{SELECTOR}»[5m]))
-              or histogram_quantile(0.25, rate(etcd_network_peer_round_trip_time_seconds«selector:{SELECTOR}»[5m]))
-            ) > 0.2048
+            unless on («cluster:», job, instance«keep:, LABEL») etcd_server:quorum_round_trip_seconds > 0.2048
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
         for: 6m
         labels: {severity: warning, origin: native, kind: slow_read_index, type: high_latency}
@@ -1630,7 +1639,7 @@ groups:
             and up{«guess:job=~".*etcd.*"»} offset 5m == 0
             unless on («cluster:», job, instance«keep:, LABEL») etcd_server:target
             unless on (job«keep:, LABEL») (up{«guess:job=~".*etcd.*"»} == 1 unless on (job«keep:, LABEL») etcd_server_id«selector:{SELECTOR}»)
-            unless on (job, instance«keep:, LABEL») ALERTS{alertname="EtcdMonitorDown"}
+            unless on (job, instance«keep:, LABEL») (ALERTS{alertname="EtcdMonitorDown"} or etcd_monitor:probe_target)
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")) unless on («cluster:»«keep:, LABEL») ALERTS{alertname=~"EtcdServerMemberMissing|EtcdServerClusterUnreachable|EtcdClusterUnreachable"}
         for: 10m
         labels: {severity: warning, origin: native, kind: target_never_up, type: monitoring}
