@@ -7,7 +7,9 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
@@ -87,7 +89,7 @@ func (f *formBuilder) valueText(n *jsonNode) string {
 }
 
 // clusterInLink matches the URL parameter that sets a link's cluster variable from the clicked series or table row.
-var clusterInLink = regexp.MustCompile(`var-cluster=(\$\{[\w.]+\.)cluster(:\w+\})`)
+var clusterInLink = lazyregexp.New(`var-cluster=(\$\{[\w.]+\.)cluster(:\w+\})`)
 
 func (f *formBuilder) stringWithSlots(n *jsonNode, text string) string {
 	switch n.key {
@@ -133,7 +135,9 @@ func withRowKeys(query string) string {
 
 // keepSlotWithoutCluster matches the placeholder for prometheus.keep_labels in a "by" clause that does not group by
 // cluster. The placeholder is removed from such clauses.
-var keepSlotWithoutCluster = regexp.MustCompile(`( by \([\w, ]+)` + promql.KeepSlot(", LABEL"))
+var keepSlotWithoutCluster = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`( by \([\w, ]+)` + promql.KeepSlot(", LABEL"))
+})
 
 func (f *formBuilder) queryWithSlots(query string) string {
 	const chosen, chosenOrNone = `,LABEL=~"$label_LABEL"`, `,LABEL=~"$label_LABEL|"`
@@ -152,11 +156,11 @@ func (f *formBuilder) queryWithSlots(query string) string {
 		result = strings.ReplaceAll(result, joined+promql.KeepSlot(chosen), joined)
 	}
 
-	return keepSlotWithoutCluster.ReplaceAllString(result, "$1")
+	return keepSlotWithoutCluster().ReplaceAllString(result, "$1")
 }
 
 // variableQuery matches the functions that Grafana puts around the query of a variable.
-var variableQuery = regexp.MustCompile(`(?s)^(label_values|query_result)\((.+?)(?:(, )(\w+))?\)$`)
+var variableQuery = lazyregexp.New(`(?s)^(label_values|query_result)\((.+?)(?:(, )(\w+))?\)$`)
 
 func (f *formBuilder) variableQueryWithSlots(text string) string {
 	m := variableQuery.FindStringSubmatch(text)

@@ -43,9 +43,6 @@ func RunbookName(alert string) string {
 	return alert
 }
 
-// sectionStart matches a section's heading, or the anchor above a renamed heading.
-var sectionStart = regexp.MustCompile(`(?m)^(## |<a id=)`)
-
 // RunbookCommands returns the prerequisites for the commands in all runbooks, as Markdown. This is the
 // runbooks' README from its first section onwards.
 func RunbookCommands() []byte {
@@ -53,6 +50,9 @@ func RunbookCommands() []byte {
 	if err != nil {
 		panic(err) // it is embedded
 	}
+
+	// A section starts with its heading, or with the anchor above a renamed heading.
+	sectionStart := regexp.MustCompile(`(?m)^(## |<a id=)`)
 	return page[sectionStart.FindIndex(page)[0]:]
 }
 

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ctl"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
@@ -17,10 +17,10 @@ import (
 
 // serviceLink matches the environment variables that Kubernetes adds to a pod for each Service. If a Service
 // is named etcd-monitor, they have the same prefix as our own variables.
-var serviceLink = regexp.MustCompile(`_(SERVICE_HOST|SERVICE_PORT(_.+)?|PORT_\d+_.+)=|_PORT=(tcp|udp|sctp)://`)
+var serviceLink = lazyregexp.New(`_(SERVICE_HOST|SERVICE_PORT(_.+)?|PORT_\d+_.+)=|_PORT=(tcp|udp|sctp)://`)
 
 // buildVariable matches the environment variables that control this project's build and tests.
-var buildVariable = regexp.MustCompile(`^ETCD_MONITOR_(TOOLS|SOAK|CENSUS_MIB|SEED|RECORD_RELEASE|ETCD_\d+)=`)
+var buildVariable = lazyregexp.New(`^ETCD_MONITOR_(TOOLS|SOAK|CENSUS_MIB|SEED|RECORD_RELEASE|ETCD_\d+)=`)
 
 // unknownVariables returns a warning for each ETCD_MONITOR_ environment variable that no command uses.
 func unknownVariables(environ []string) []config.Warning {

@@ -5,11 +5,12 @@ import (
 	"io"
 	"log/slog"
 	"os"
-	"regexp"
 	"strconv"
 	"strings"
 
 	"google.golang.org/grpc/grpclog"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 )
 
 // forwardGRPCLog redirects gRPC's log from standard error to the default slog logger. gRPC's environment
@@ -33,7 +34,7 @@ func forwardGRPCLog() {
 }
 
 // grpcHeader matches the timestamp and severity at the start of a gRPC log line.
-var grpcHeader = regexp.MustCompile(`^[\d/]+ [\d:]+ [A-Z]+: `)
+var grpcHeader = lazyregexp.New(`^[\d/]+ [\d:]+ [A-Z]+: `)
 
 // grpcLog forwards gRPC log lines to the default logger.
 type grpcLog struct{}

@@ -9,7 +9,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -17,6 +16,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/docs"
 	"github.com/etcd-monitor/etcd-monitor/internal/alerting/rulefile"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/rules"
@@ -166,7 +166,7 @@ func addRenderRunbook(render *kingpin.CmdClause) command {
 	})
 }
 
-var anchorLine = regexp.MustCompile(`(?m)^<a id="[\w-]+"></a>\s+`)
+var anchorLine = lazyregexp.New(`(?m)^<a id="[\w-]+"></a>\s+`)
 
 // withoutAnchors removes the HTML anchors of renamed headings, which are clutter in a terminal.
 func withoutAnchors(page []byte) []byte { return anchorLine.ReplaceAll(page, nil) }

@@ -4,13 +4,14 @@ import (
 	"cmp"
 	"context"
 	"io"
-	"regexp"
 	"runtime/debug"
 	"strings"
 	"time"
 
 	"github.com/alecthomas/kingpin/v2"
 	"github.com/prometheus/common/version"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 )
 
 func addVersion(app *kingpin.Application) command {
@@ -22,7 +23,7 @@ func addVersion(app *kingpin.Application) command {
 
 // pseudoVersion matches the timestamp and commit hash in a Go pseudo-version, such as
 // v0.0.0-20260131030405-0123456789ab.
-var pseudoVersion = regexp.MustCompile(`[-.](\d{8})(\d\d)(\d\d)(\d\d)-([0-9a-f]{12})(\+|$)`)
+var pseudoVersion = lazyregexp.New(`[-.](\d{8})(\d\d)(\d\d)(\d\d)-([0-9a-f]{12})(\+|$)`)
 
 // completeVersion fills in version details that were not set by linker flags, as happens with `go install`.
 // For a build from a Git checkout, the version package finds the revision itself.

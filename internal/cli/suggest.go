@@ -3,18 +3,18 @@ package cli
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/alecthomas/kingpin/v2"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
 var (
-	unknownFlagPattern    = regexp.MustCompile(`^unknown long flag '--(.+)'$`)
-	unexpectedWordPattern = regexp.MustCompile(`^unexpected ([\w-]+)$`)
+	unknownFlagPattern    = lazyregexp.New(`^unknown long flag '--(.+)'$`)
+	unexpectedWordPattern = lazyregexp.New(`^unexpected ([\w-]+)$`)
 )
 
 // unknownFlagHints contains hints for flags that etcd, etcdctl or etcdutl accepts but etcd-monitor does not. A key is

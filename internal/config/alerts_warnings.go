@@ -2,9 +2,10 @@ package config
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 )
 
 // AlertmanagerRetention is how long Alertmanager remembers a notification by default.
@@ -66,7 +67,7 @@ func (d *document) warnRepeatInterval(a Alerts) {
 }
 
 // secretPattern matches a URL and an integration key of PagerDuty.
-var secretPattern = regexp.MustCompile(`(?i)^\s*(https?://|hooks\.slack\.com/|[0-9a-f]{32}$)`)
+var secretPattern = lazyregexp.New(`(?i)^\s*(https?://|hooks\.slack\.com/|[0-9a-f]{32}$)`)
 
 // LooksLikeSecret reports whether what was given as the name of a file is the secret that belongs in that file.
 func LooksLikeSecret(filename string) bool { return secretPattern.MatchString(filename) }

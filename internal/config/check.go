@@ -6,7 +6,6 @@ import (
 	"maps"
 	"net/url"
 	"path"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
 
@@ -151,7 +151,7 @@ func clusterName(v any) error {
 	return nil
 }
 
-var domainPattern = regexp.MustCompile(`^([a-zA-Z0-9_]([a-zA-Z0-9_-]{0,61}[a-zA-Z0-9_])?\.)*[a-zA-Z0-9_]([a-zA-Z0-9_-]{0,61}[a-zA-Z0-9_])?\.?$`)
+var domainPattern = lazyregexp.New(`^([a-zA-Z0-9_]([a-zA-Z0-9_-]{0,61}[a-zA-Z0-9_])?\.)*[a-zA-Z0-9_]([a-zA-Z0-9_-]{0,61}[a-zA-Z0-9_])?\.?$`)
 
 // checkDomain checks a DNS domain name.
 func checkDomain(v any) error {
@@ -224,7 +224,7 @@ func emailAddress(v any) error {
 	return nil
 }
 
-var labelNamePattern = regexp.MustCompile(`^[a-zA-Z_][a-zA-Z0-9_]*$`)
+var labelNamePattern = lazyregexp.New(`^[a-zA-Z_][a-zA-Z0-9_]*$`)
 
 // reservedLabels are the labels that service discovery sets itself, in addition to the cluster label.
 var reservedLabels = map[string]bool{"member": true, "member_id": true, "instance": true, "job": true, "via": true}

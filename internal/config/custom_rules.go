@@ -11,6 +11,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 )
 
@@ -207,7 +208,7 @@ func (d *document) checkCustomRule(r CustomRule) {
 	}
 }
 
-var sampleValue = regexp.MustCompile(SampleValuePattern)
+var sampleValue = lazyregexp.New(SampleValuePattern)
 
 func whyNotLabel(name, value string) string {
 	switch {

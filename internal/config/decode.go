@@ -4,9 +4,10 @@ import (
 	"fmt"
 	"maps"
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 )
 
 // get returns the value at path, or the zero value if the key is not set. It panics if the key does not exist
@@ -25,7 +26,7 @@ func get[T any](d *document, path string) T {
 }
 
 // listIndex matches a list index in a path, such as the [0] in clusters[0].name.
-var listIndex = regexp.MustCompile(`\[\d+\]`)
+var listIndex = lazyregexp.New(`\[\d+\]`)
 
 // decode returns the section at path as a struct. Each field's "key" tag names a key or a subsection, and may
 // end with ",file" (see filename) or ",absolute" (see absolutePath). Fields that have no tag, or whose key is

@@ -5,9 +5,10 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 )
 
 // CheckListenAddress validates a listen address such as :8080 or localhost:8080, without resolving the host
@@ -30,7 +31,7 @@ func CheckListenAddress(address string) error {
 	return nil
 }
 
-var endsInNumberPattern = regexp.MustCompile(`^(.*\.)?[0-9]+\.?$`)
+var endsInNumberPattern = lazyregexp.New(`^(.*\.)?[0-9]+\.?$`)
 
 // checkListenHost validates the host part of a listen address. An empty host means all interfaces.
 func checkListenHost(v any) error {

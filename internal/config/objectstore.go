@@ -6,8 +6,9 @@ import (
 	"net"
 	"net/url"
 	"path/filepath"
-	"regexp"
 	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 )
 
 // ObjectStore holds the connection settings for an S3-compatible store. A field that is not set falls back to
@@ -95,7 +96,7 @@ const objectScheme = "s3://"
 func IsObjectAddress(location string) bool { return strings.HasPrefix(location, objectScheme) }
 
 // bucketName matches bucket names that follow the rules common to all S3-compatible stores.
-var bucketName = regexp.MustCompile(`^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$`)
+var bucketName = lazyregexp.New(`^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$`)
 
 // ParseObjectAddress splits s3://bucket/key. The key may be empty, end with a slash, or
 // contain a pattern.

@@ -6,12 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"strings"
 
 	"go.yaml.in/yaml/v4"
 	"go.yaml.in/yaml/v4/plugin/loaderlimits"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
 
@@ -185,7 +185,7 @@ func estimateNodes(data []byte) int {
 // file expensive to process, and errors hard to locate.
 const noAliasesMessage = "anchors and aliases are not supported: repeat the value, or quote it if it begins with & or *"
 
-var unknownAnchorPattern = regexp.MustCompile(`^unknown anchor .* referenced`)
+var unknownAnchorPattern = lazyregexp.New(`^unknown anchor .* referenced`)
 
 // redact removes excerpts of the file, which may contain secrets, from a parser error message.
 func redact(message string) string {

@@ -1,9 +1,10 @@
 package config
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 )
 
 // exampleSecrets are the dummy values that the example configurations use in place of secrets.
@@ -20,17 +21,17 @@ var (
 	// }}, $ETCD_PASSWORD, <password>, or text that SOPS or Ansible Vault should have decrypted. A name after
 	// a bare dollar sign or in angle brackets must contain a word such as PASS or TOKEN, because some real
 	// passwords look similar.
-	wholePlaceholder = regexp.MustCompile(`^(\$?\{\{.+\}\}|\$\{[A-Za-z_][^{}]*\}|\$\([A-Za-z_][\w.-]*\)` +
+	wholePlaceholder = lazyregexp.New(`^(\$?\{\{.+\}\}|\$\{[A-Za-z_][^{}]*\}|\$\([A-Za-z_][\w.-]*\)` +
 		`|\$[A-Z0-9_]*(PASS|PWD|_PW|SECRET|TOKEN|KEY|URL|DSN|CREDENTIAL)[A-Z0-9_]*` +
 		`|<[\w .-]*(?i:pass|pwd|secret|token|key|url|dsn|credential|your|redacted)[\w .-]*>` +
 		`|ENC\[AES256_GCM,.*|\$ANSIBLE_VAULT;(?s:.*))$`)
 	// embeddedPlaceholder matches a placeholder within a longer value. It is stricter than wholePlaceholder,
 	// because random passwords can contain the same special characters.
-	embeddedPlaceholder = regexp.MustCompile(`\$\{[A-Z][A-Z0-9_]{2,}(:?[-?+=][^{}]*)?\}|\$\([A-Z][A-Z0-9_]{2,}\)|\{\{-? *[.$]?[A-Za-z][^{}]* *-?\}\}`)
+	embeddedPlaceholder = lazyregexp.New(`\$\{[A-Z][A-Z0-9_]{2,}(:?[-?+=][^{}]*)?\}|\$\([A-Z][A-Z0-9_]{2,}\)|\{\{-? *[.$]?[A-Za-z][^{}]* *-?\}\}`)
 	// compoundSecret matches URLs, database connection strings and HTTP credentials. Each of their
 	// parts can be a placeholder.
-	compoundSecret      = regexp.MustCompile(`^[a-z][a-z0-9+.-]*://|\bpassword *=|^(Basic|Bearer|Token) `)
-	secretPartSeparator = regexp.MustCompile(`[\s/:@=&?]+`)
+	compoundSecret      = lazyregexp.New(`^[a-z][a-z0-9+.-]*://|\bpassword *=|^(Basic|Bearer|Token) `)
+	secretPartSeparator = lazyregexp.New(`[\s/:@=&?]+`)
 )
 
 // isPlaceholder reports whether a secret still contains a placeholder that a deployment tool should have

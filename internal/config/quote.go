@@ -1,14 +1,15 @@
 package config
 
 import (
-	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 )
 
 // userinfo matches everything up to the last @ in a URL or in user:password@host. It uses the last @ because
 // the password itself may contain one.
-var userinfo = regexp.MustCompile(`(?s)^([a-zA-Z][a-zA-Z0-9+.-]*://)(.*)@|^[^@:]*:.*@`)
+var userinfo = lazyregexp.New(`(?s)^([a-zA-Z][a-zA-Z0-9+.-]*://)(.*)@|^[^@:]*:.*@`)
 
 // Masked returns a value in a form that is safe to display. In URLs it masks credentials and
 // the query, as both may contain secrets.

@@ -4,10 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 )
 
 const day = 24 * time.Hour
@@ -15,7 +16,7 @@ const day = 24 * time.Hour
 // longUnits are units that Prometheus supports and Go does not.
 var longUnits = map[string]time.Duration{"d": day, "w": 7 * day, "y": 365 * day}
 
-var longUnitPattern = regexp.MustCompile(`^(\d+)([dwy])`)
+var longUnitPattern = lazyregexp.New(`^(\d+)([dwy])`)
 
 var (
 	errInvalidDuration = errors.New("is not a duration such as 30s, 5m or 90d")

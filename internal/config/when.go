@@ -4,11 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 )
 
 // These are the metrics that a policy condition can compare with a limit.
@@ -55,11 +56,11 @@ var (
 
 	// operatorPattern matches comparison and logical operators. It includes unsupported ones, so that the error message
 	// can name them.
-	operatorPattern = regexp.MustCompile(`[<>=!≥≤]+|[&|]+`)
+	operatorPattern = lazyregexp.New(`[<>=!≥≤]+|[&|]+`)
 	// limitPattern splits a limit into its number and its unit.
-	limitPattern = regexp.MustCompile(`^([-+]?[0-9.,]+)(.*)$`)
+	limitPattern = lazyregexp.New(`^([-+]?[0-9.,]+)(.*)$`)
 	// byteUnit matches common spellings of size units, such as MB or GiB.
-	byteUnit = regexp.MustCompile(`(?i)^([kmgt]i?b|[kmgt]i|(?-i:[KMGT])|b|bytes?)$`)
+	byteUnit = lazyregexp.New(`(?i)^([kmgt]i?b|[kmgt]i|(?-i:[KMGT])|b|bytes?)$`)
 )
 
 // ParseWhen parses a policy condition. Omitted parts are left at their zero value. An error message is a

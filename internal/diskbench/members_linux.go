@@ -5,19 +5,20 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 )
 
 // memberFile matches the files that a running member keeps locked: its database, and its WAL segments, which
 // may be on a separate disk. Searching by process name would miss an etcd embedded in another program, such
 // as k3s.
-var memberFile = regexp.MustCompile(`/([0-9a-f]{16}-[0-9a-f]{16}\.wal|member/snap/db)$`)
+var memberFile = lazyregexp.New(`/([0-9a-f]{16}-[0-9a-f]{16}\.wal|member/snap/db)$`)
 
 // lockLine matches a whole-file write lock in /proc/locks or /proc/PID/fdinfo.
-var lockLine = regexp.MustCompile(`(?m)\d+: (OFDLCK|FLOCK) +ADVISORY +WRITE +\S+ ([0-9a-f]+):([0-9a-f]+):(\d+) 0 EOF$`)
+var lockLine = lazyregexp.New(`(?m)\d+: (OFDLCK|FLOCK) +ADVISORY +WRITE +\S+ ([0-9a-f]+):([0-9a-f]+):(\d+) 0 EOF$`)
 
 // minWALLocks is the minimum number of open file description (OFD) locks that a member holds: one on its
 // current WAL segment and one on the next.

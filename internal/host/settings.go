@@ -1,11 +1,11 @@
 package host
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
@@ -254,7 +254,7 @@ func (s Settings) Unknown() []Setting {
 // On reports whether a boolean setting is known to be true.
 func (s Settings) On(name string) bool { return s.Get(name).On() }
 
-var plainText = regexp.MustCompile(`^[\w.,:=/@+*\[\]-]{0,1000}$`)
+var plainText = lazyregexp.New(`^[\w.,:=/@+*\[\]-]{0,1000}$`)
 
 // Plain reports whether the settings contain only names, paths, numbers and addresses, and so cannot be used
 // to inject a sentence or a command into a report.

@@ -1,7 +1,6 @@
 package host
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -9,6 +8,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 )
 
@@ -130,7 +130,7 @@ func (s Style) Mention(flag, value string) string {
 }
 
 // flagInText matches either a command in backticks, or a flag together with its preceding character and its value.
-var flagInText = regexp.MustCompile("`[^`]*`" + `|(^|[ (])--([a-z][a-z0-9-]*)(?:=([\w-]+))?`)
+var flagInText = lazyregexp.New("`[^`]*`" + `|(^|[ (])--([a-z][a-z0-9-]*)(?:=([\w-]+))?`)
 
 // alwaysFlags lists the flags that Rewrite never converts to variables or keys, because advice does not
 // mention them as settings to change. --snapshot is also a flag of etcd-monitor ctl.

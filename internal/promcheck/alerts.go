@@ -2,12 +2,12 @@ package promcheck
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	match "github.com/prometheus/alertmanager/pkg/labels"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -159,7 +159,7 @@ func ruleLabels(copies []loadedCopy, series labels) (best []labels) {
 }
 
 // labelTemplate matches the templates that only copy a label.
-var labelTemplate = regexp.MustCompile(`{{ *(\$labels|\.Labels|\$externalLabels|\.ExternalLabels)\.(\w+) *}}`)
+var labelTemplate = lazyregexp.New(`{{ *(\$labels|\.Labels|\$externalLabels|\.ExternalLabels)\.(\w+) *}}`)
 
 // alertLabels returns an alert's labels in Prometheus. The rule's labels override those of the query result.
 func (j *judgement) alertLabels(r *rule, result, ofRule labels) labels {

@@ -5,13 +5,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/url"
-	"regexp"
 	"strings"
 	"time"
 
 	match "github.com/prometheus/alertmanager/pkg/labels"
 	"github.com/prometheus/common/model"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
@@ -91,7 +91,7 @@ func (c *client) apiV2(ctx context.Context, name string, parameters url.Values, 
 	return nil
 }
 
-var reloadMetric = regexp.MustCompile(`(?m)^alertmanager_config_last_reload_successful ([01])$`)
+var reloadMetric = lazyregexp.New(`(?m)^alertmanager_config_last_reload_successful ([01])$`)
 
 // reloadFailed reports whether Alertmanager's last configuration reload failed. It reads /metrics, because
 // the API shows only the configuration in use.

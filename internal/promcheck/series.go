@@ -3,11 +3,11 @@ package promcheck
 import (
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/dashboards"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 	"github.com/etcd-monitor/etcd-monitor/rules"
@@ -98,7 +98,7 @@ func dashboardQueries(set string) ([]string, error) {
 }
 
 // variableQuery matches the Grafana functions that wrap the PromQL query of a dashboard variable.
-var variableQuery = regexp.MustCompile(`(?s)^(?:label_values\((.*),\s*\w+\)|query_result\((.*)\))$`)
+var variableQuery = lazyregexp.New(`(?s)^(?:label_values\((.*),\s*\w+\)|query_result\((.*)\))$`)
 
 // queriesIn recursively collects the panel, annotation and variable queries from the JSON value stored under key.
 func queriesIn(key string, value any) (queries []string) {

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -23,7 +23,7 @@ const (
 	screenRows, screenColumns = 23, 80
 )
 
-var anyURL = regexp.MustCompile(`https?://[^\s"]+`)
+var anyURL = lazyregexp.New(`https?://[^\s"]+`)
 
 // sanitize shortens text received from a server to a single line, and masks any secrets in its URLs.
 func sanitize(text string) string {

@@ -15,6 +15,7 @@ var layers = []struct {
 	name     string
 	packages []string
 }{
+	{"patterns", []string{"internal/base/lazyregexp"}},
 	{"text", []string{"internal/base/textfile"}},
 	{"formats", []string{"internal/base/wire", "internal/base/display", "internal/collect/cgroup", "internal/collect/etcdlog", "internal/base/promql", "internal/alerting/yamlnode"}},
 	{"platforms", []string{"internal/base/platform"}},

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -19,6 +18,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/alerting/yamlnode"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
@@ -269,7 +269,7 @@ func (c *amChecker) checkMatchers(n *yaml.Node, path, key string) {
 // httpConfigPath matches sections in which relative file names are relative to the
 // configuration file. Elsewhere they are relative to Alertmanager's working
 // directory.
-var httpConfigPath = regexp.MustCompile(`\.(http_config|tls_config)\.`)
+var httpConfigPath = lazyregexp.New(`\.(http_config|tls_config)\.`)
 
 // checkSecretFile checks that a secret can be read from its file.
 func (c *amChecker) checkSecretFile(n *yaml.Node, path, key string) {

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"text/template"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 )
 
 // These limits apply to one run of one template.
@@ -108,7 +110,7 @@ func (b *budget) replaceAll(pattern, replacement, text string) (string, error) {
 }
 
 // verbOptions matches the flags, width, precision and argument indexes of a printf verb.
-var verbOptions = regexp.MustCompile(`%[-+# .*\d\[\]]*`)
+var verbOptions = lazyregexp.New(`%[-+# .*\d\[\]]*`)
 
 // printf calls fmt.Sprintf if the budget allows for the worst case, in which every verb prints the largest
 // argument and pads each of its elements.

@@ -3,10 +3,10 @@ package rulefile
 import (
 	"bytes"
 	"fmt"
-	"regexp"
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 )
 
 // defaultConfigPath is the path of the exporter's configuration file in the commands that the bundled alerts
@@ -23,7 +23,7 @@ const (
 // specialChars matches the characters of a command argument that may be special in YAML or in a template. In
 // YAML, a colon is special only before a space. Spaces within the argument are escaped, so only a colon at
 // its end needs to be matched.
-var specialChars = regexp.MustCompile(`[^\w/.:-]+|:$`)
+var specialChars = lazyregexp.New(`[^\w/.:-]+|:$`)
 
 // withConfigFile replaces the configuration path in the commands that the alerts suggest.
 func withConfigFile(rules []byte, path string) []byte {

@@ -6,7 +6,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 )
 
 // tree is the part of [os.Root] that a draft needs.
@@ -38,7 +39,7 @@ type draft struct {
 
 // draftName matches the names of drafts. They contain no part of the target's name, so that the patterns with
 // which Prometheus and Grafana find their files do not match.
-var draftName = regexp.MustCompile(`^\.etcd-monitor-[A-Z2-7]{26,}\.tmp$`)
+var draftName = lazyregexp.New(`^\.etcd-monitor-[A-Z2-7]{26,}\.tmp$`)
 
 // newDraft creates an empty draft next to target, after removing the abandoned drafts in that directory.
 func newDraft(t tree, target string, mode fs.FileMode) (*draft, error) {

@@ -1,9 +1,10 @@
 package display
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 )
 
 // heredocShellArgs makes a new shell read its script from file descriptor 3, so that interactive commands can
@@ -13,7 +14,7 @@ const heredocShellArgs = " -eu /dev/fd/3 3<<"
 
 // controlEscapePattern matches the escape sequences that [ShellQuote] produces for control characters. They need $'...'
 // quoting, which dash does not support.
-var controlEscapePattern = regexp.MustCompile(`\\(u[0-9a-f]{4}|x[0-9a-f]{2})`)
+var controlEscapePattern = lazyregexp.New(`\\(u[0-9a-f]{4}|x[0-9a-f]{2})`)
 
 // defineFail defines the shell function fail, which prints a message and exits. It is the first line of every
 // [Block].

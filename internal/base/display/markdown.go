@@ -2,9 +2,9 @@ package display
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
 
@@ -83,9 +83,9 @@ var (
 		"://", `\://`, "www.", `www\.`, "&", "&amp;", "<", "&lt;", ">", "&gt;", "\n", "&#10;", "\t", "&#9;",
 	)
 	// referenceURLPattern matches the links to etcd and Kubernetes that reports give as their sources.
-	referenceURLPattern = regexp.MustCompile(`^https://(etcd\.io|kubernetes\.io|github\.com/(etcd-io|kubernetes))/[\w./#-]*[\w/]$`)
+	referenceURLPattern = lazyregexp.New(`^https://(etcd\.io|kubernetes\.io|github\.com/(etcd-io|kubernetes))/[\w./#-]*[\w/]$`)
 	// listMarker matches a line prefix that Markdown would treat as the start of a list or a horizontal rule.
-	listMarker = regexp.MustCompile(`^([-+]|\d+[.)]( |$))`)
+	listMarker = lazyregexp.New(`^([-+]|\d+[.)]( |$))`)
 )
 
 // escape escapes text so that Markdown renders it literally, because reports contain untrusted names from

@@ -3,16 +3,17 @@ package display
 import (
 	"bytes"
 	"encoding/json"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 )
 
 // evalArgsFlags makes a shell run its arguments as the lines of a script, which leaves stdin available for prompts.
 const evalArgsFlags = ` -euc 'eval "$(printf "%s\n" "$@")"' step`
 
 // quotedText matches the parts of a command in which the shell sees no operators.
-var quotedText = regexp.MustCompile(`\\.|'[^']*'|"(\\.|[^"\\])*"`)
+var quotedText = lazyregexp.New(`\\.|'[^']*'|"(\\.|[^"\\])*"`)
 
 // OneLine rewrites command as a single line that works in any POSIX shell and can be chained with &&.
 func OneLine(command string) string {

@@ -2,10 +2,10 @@ package display
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
 
@@ -119,7 +119,7 @@ var (
 	colourCodes = map[string]string{
 		"healthy": "32", "degraded": "33", "warning": "33", "unhealthy": "1;31", "critical": "1;31", "unknown": "35",
 	}
-	wordPattern = regexp.MustCompile(`[^ .]+`)
+	wordPattern = lazyregexp.New(`[^ .]+`)
 )
 
 // colourise colours the states and severities in a line.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // Name identifies an object in a control plane.
@@ -50,7 +51,7 @@ func ControlPlanes(keys []string) []ControlPlane {
 		// whose custom resource or namespace happens to be named "namespaces".
 		isObject := func(outer ControlPlane) bool {
 			name, ok := outer.Name(prefix + "namespaces/kube-system")
-			return ok && (name.Resource.Group != "" || builtInResources[name.Resource])
+			return ok && (name.Resource.Group != "" || builtInResources()[name.Resource])
 		}
 		if slices.ContainsFunc(found, isObject) {
 			continue
@@ -66,13 +67,13 @@ func ControlPlanes(keys []string) []ControlPlane {
 }
 
 // builtInResources is the set of all built-in resources.
-var builtInResources = func() map[Resource]bool {
+var builtInResources = sync.OnceValue(func() map[Resource]bool {
 	found := map[Resource]bool{}
-	for _, r := range builtInByDirectory {
+	for _, r := range builtInByDirectory() {
 		found[r] = true
 	}
 	return found
-}()
+})
 
 // Name parses key into the name of the object stored under it. The group is empty if the key contains no
 // group and the resource is not a known built-in one. ok is false if key is not an object key.
@@ -94,9 +95,9 @@ func (c ControlPlane) Name(key string) (n Name, ok bool) {
 
 	n.Resource.Name = parts[0]
 	if n.Resource.Group == "" {
-		if r, twoParts := builtInByDirectory[parts[0]+"/"+parts[1]]; twoParts {
+		if r, twoParts := builtInByDirectory()[parts[0]+"/"+parts[1]]; twoParts {
 			n.Resource, parts = r, parts[1:]
-		} else if r, known := builtInByDirectory[parts[0]]; known {
+		} else if r, known := builtInByDirectory()[parts[0]]; known {
 			n.Resource = r
 		}
 	}

@@ -3,6 +3,7 @@ package kubernetes
 import (
 	"cmp"
 	"strings"
+	"sync"
 )
 
 // Resource identifies a Kubernetes API resource. The name alone is ambiguous, because any API group can
@@ -60,7 +61,7 @@ var builtInByGroup = map[string]string{
 }
 
 // builtInByDirectory maps each key directory to the built-in resource stored in it.
-var builtInByDirectory = func() map[string]Resource {
+var builtInByDirectory = sync.OnceValue(func() map[string]Resource {
 	found := map[string]Resource{}
 	for group, list := range builtInByGroup {
 		for entry := range strings.FieldsSeq(list) {
@@ -69,14 +70,14 @@ var builtInByDirectory = func() map[string]Resource {
 		}
 	}
 	return found
-}()
+})
 
 // BuiltIn returns the built-in resource stored in a directory directly under an API server's prefix, such as
 // minions or services/specs. objectGroup is the API group of an object in that directory, or "" if no object
 // is readable. ok is false if there is no such resource, or if objectGroup shows that an aggregated API
 // server uses the directory for its own resource.
 func BuiltIn(directory, objectGroup string) (r Resource, ok bool) {
-	r, ok = builtInByDirectory[directory]
+	r, ok = builtInByDirectory()[directory]
 	switch objectGroup {
 	case r.Group, "", "extensions", "events.k8s.io": // The two named groups are aliases for built-in resources.
 		return r, ok

@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 )
 
 const mask = "<redacted>"
@@ -35,27 +37,27 @@ func maskByKey(key string, value any) any {
 // and a database driver's error quotes the connection string.
 var credentialPatterns = []struct {
 	hint  string // required substring, checked before the slower regular expression
-	shape *regexp.Regexp
+	shape *lazyregexp.Regexp
 	with  string
 }{
 	{
 		hint:  "@",
-		shape: regexp.MustCompile(`(://[^/\s:@"]*:)[^/\s"]*@`),
+		shape: lazyregexp.New(`(://[^/\s:@"]*:)[^/\s"]*@`),
 		with:  "${1}" + mask + "@",
 	},
 	{
 		hint:  "=",
-		shape: regexp.MustCompile(`(?i)(\b|_)(password|passwd|secret|token|api_?key)=("[^"]*"|'[^']*'|[^\s&"',;]+)`),
+		shape: lazyregexp.New(`(?i)(\b|_)(password|passwd|secret|token|api_?key)=("[^"]*"|'[^']*'|[^\s&"',;]+)`),
 		with:  "${1}${2}=" + mask,
 	},
 	{
 		hint:  " ",
-		shape: regexp.MustCompile(`(?i)\b(bearer|basic) [a-z0-9._~+/-]{16,}=*`),
+		shape: lazyregexp.New(`(?i)\b(bearer|basic) [a-z0-9._~+/-]{16,}=*`),
 		with:  "${1} " + mask,
 	},
 	{
 		hint:  "hooks.",
-		shape: regexp.MustCompile(`(\bhooks\.[^/\s"]+)/[^\s"]+`),
+		shape: lazyregexp.New(`(\bhooks\.[^/\s"]+)/[^\s"]+`),
 		with:  "${1}/" + mask,
 	},
 }

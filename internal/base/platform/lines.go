@@ -1,8 +1,9 @@
 package platform
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 )
 
 // A line of a plan may be run on its own, either by a script that passes each line to a shell or by an
@@ -19,11 +20,11 @@ const blockOnlyPrefix = "${in_block?} "
 const enterBlock = "case $- in *e*) in_block= ;; esac # Run the whole block, in a root shell (sudo -i)."
 
 // safeLinePattern matches the lines that need no [blockOnlyPrefix]. Any other line is assumed to change something.
-var safeLinePattern = regexp.MustCompile(strings.Join([]string{
-	`^([#()]|(if|else|fi|case|esac)\b|\w+=)|;;$`,              // shell syntax
-	`^(require_|is_|read_back |fail )|\|\| fail '[^|]*'$|^! `, // guards and reads
-	`^etcd-monitor ctl `, // ctl runs its own safety checks and asks for confirmation
-}, "|"))
+var safeLinePattern = lazyregexp.New(
+	`^([#()]|(if|else|fi|case|esac)\b|\w+=)|;;$|` + // shell syntax
+		`^(require_|is_|read_back |fail )|\|\| fail '[^|]*'$|^! |` + // guards and reads
+		`^etcd-monitor ctl `, // ctl runs its own safety checks and asks for confirmation
+)
 
 // confineToBlock splits commands into lines and prefixes [blockOnlyPrefix] to each line that may change something.
 func confineToBlock(commands []string) []string {
@@ -52,7 +53,7 @@ func confine(command string) string {
 
 // quotedStringPattern matches quoted shell strings. It also matches escapes and comments, so that an apostrophe in them
 // is not mistaken for an opening quote.
-var quotedStringPattern = regexp.MustCompile(`\\.|\$'(\\.|[^'\\])*'|'[^']*'|# .*`)
+var quotedStringPattern = lazyregexp.New(`\\.|\$'(\\.|[^'\\])*'|'[^']*'|# .*`)
 
 const (
 	newline       = `"${newline?}"`

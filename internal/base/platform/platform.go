@@ -6,8 +6,9 @@
 package platform
 
 import (
-	"regexp"
 	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 )
 
 // Name identifies a platform in --platform and in JSON output. It is empty if the platform is unknown.
@@ -44,7 +45,7 @@ type Platform struct {
 	DetectedBy string
 	// signature matches paths, URLs and names that identify this platform; see [Infer]. If other platforms
 	// use the same paths, secondSignature is set too, and both patterns must find a match.
-	signature, secondSignature *regexp.Regexp
+	signature, secondSignature *lazyregexp.Regexp
 	// Tested is true if our tests run the steps on the real platform. Otherwise the steps were derived from
 	// the platform's source code.
 	Tested bool
@@ -92,7 +93,7 @@ func (n Name) platform() *Platform {
 // Infer identifies the platform from clues such as paths, URLs and names. It returns "" if no platform or
 // more than one matches, because the wrong platform's steps could stop a different etcd.
 func Infer(clues ...string) Name {
-	seen := func(sign *regexp.Regexp) bool { return slices.ContainsFunc(clues, sign.MatchString) }
+	seen := func(sign *lazyregexp.Regexp) bool { return slices.ContainsFunc(clues, sign.MatchString) }
 
 	var found Name
 	for i := range table {

@@ -7,14 +7,15 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 )
 
 //go:embed functions.sh
 var shellFunctions string
 
 var (
-	functionNamePattern = regexp.MustCompile(`(?m)^(\w+)\(\) \{`)
-	functionDefPattern  = regexp.MustCompile(`^\w+\(\) \{\n`)
+	functionNamePattern = lazyregexp.New(`(?m)^(\w+)\(\) \{`)
+	functionDefPattern  = lazyregexp.New(`^\w+\(\) \{\n`)
 )
 
 // stepBegins separates a block's functions from its commands.

@@ -1,6 +1,8 @@
 package platform
 
-import "regexp"
+import (
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
+)
 
 // DefaultDataDir is etcd's data directory on most platforms.
 const DefaultDataDir = "/var/lib/etcd"
@@ -49,14 +51,14 @@ var table = []Platform{
 	}),
 	systemdPlatform(Platform{
 		Name: Debian, Title: "Debian's package", Tested: true, DataDir: "/var/lib/etcd/default",
-		DetectedBy: "the package's unit, which reads /etc/default/etcd", signature: regexp.MustCompile(`^/var/lib/etcd/default(/|$)`),
+		DetectedBy: "the package's unit, which reads /etc/default/etcd", signature: lazyregexp.New(`^/var/lib/etcd/default(/|$)`),
 		Configure: "Flags are variables in /etc/default/etcd.", form: Variables,
 	}),
 	staticPodPlatform(Platform{
 		Name: Kubeadm, Title: "kubeadm", Tested: true, Manifest: defaultManifest, DataDir: DefaultDataDir,
 		DetectedBy:      "a static pod with kubeadm's annotation",
-		signature:       regexp.MustCompile(`^/etc/kubernetes/pki/etcd/(healthcheck-client|server|peer)\.`),
-		secondSignature: regexp.MustCompile(`/kube-system_etcd-|/etcd-[^/]+_kube-system_etcd-`), // the kubelet's pod log paths
+		signature:       lazyregexp.New(`^/etc/kubernetes/pki/etcd/(healthcheck-client|server|peer)\.`),
+		secondSignature: lazyregexp.New(`/kube-system_etcd-|/etcd-[^/]+_kube-system_etcd-`), // the kubelet's pod log paths
 		Log:             []string{"etcd-monitor explain /var/log/pods/kube-system_etcd-*/etcd/*.log"},
 		Renew:           []string{"kubeadm certs renew all"},
 		Configure:       "Flags are in the manifest. Also add them to etcd's extraArgs in the kubeadm-config ConfigMap so that an upgrade keeps them.",
@@ -71,12 +73,12 @@ var table = []Platform{
 	systemdPlatform(Platform{
 		Name: Kubespray, Title: "kubespray", DataDir: DefaultDataDir,
 		DetectedBy: "a unit that reads /etc/etcd.env, with certificates in /etc/ssl/etcd/ssl",
-		signature:  regexp.MustCompile(`^/etc/ssl/etcd/ssl/(admin|member)-`),
+		signature:  lazyregexp.New(`^/etc/ssl/etcd/ssl/(admin|member)-`),
 		Configure:  "Ansible overwrites the unit's environment file, so also set flags in the inventory, for example in etcd_extra_vars.",
 		form:       Variables,
 	}),
 	{
-		Name: KOps, Title: "kOps", signature: regexp.MustCompile(`/etcd-manager-(main|events)/|^/var/log/etcd-events\.log`),
+		Name: KOps, Title: "kOps", signature: lazyregexp.New(`/etcd-manager-(main|events)/|^/var/log/etcd-events\.log`),
 		Status: []string{"crictl ps -a --name etcd-manager"}, Log: []string{"etcd-monitor explain /var/log/etcd.log"},
 		Stop: []string{"# Stop etcd-manager, which runs etcd."}, Start: []string{"# Start etcd-manager, which runs etcd."},
 		Configure: "Flags are variables under manager.env in the etcdClusters entry. Update the cluster and roll the control plane.",
@@ -87,17 +89,19 @@ var table = []Platform{
 	rancherPlatform(Platform{
 		Name: K3s, form: Flags, Title: "k3s", Unit: "k3s",
 		DetectedBy: "a server's unit or process, and the files in its data directory",
+		signature:  lazyregexp.New(`^/var/lib/rancher/k3s/`),
 		Log:        []string{"journalctl -u {unit} -n 1000 | etcd-monitor explain"}, Stop: []string{"systemctl stop {unit}"},
 	}),
 	rancherPlatform(Platform{
 		Name: RKE2, form: Flags, Title: "RKE2", Unit: "rke2-server",
 		DetectedBy: "the static pod in its data directory",
+		signature:  lazyregexp.New(`^/var/lib/rancher/rke2/`),
 		Log:        []string{"etcd-monitor explain /var/log/pods/kube-system_etcd-*/etcd/*.log"},
 		Stop:       []string{"systemctl stop {unit}", "rke2-killall.sh"},
 	}),
 	{
 		Name: RKE1, form: Flags, Title: "RKE1", DataDir: DefaultDataDir,
-		DetectedBy: "the running container, with certificates in /etc/kubernetes/ssl", signature: regexp.MustCompile(`^/etc/kubernetes/ssl/kube-etcd-`),
+		DetectedBy: "the running container, with certificates in /etc/kubernetes/ssl", signature: lazyregexp.New(`^/etc/kubernetes/ssl/kube-etcd-`),
 		Status: []string{"docker ps -a --filter name=etcd"}, Log: []string{"docker logs etcd 2>&1 | etcd-monitor explain"},
 		Stop: []string{"docker stop etcd"}, Start: []string{"docker start etcd"},
 		Configure: "Flags are the extra_args of the etcd service in cluster.yml. Apply them with rke up.",
@@ -106,18 +110,18 @@ var table = []Platform{
 	},
 	systemdPlatform(Platform{
 		Name: K0s, form: Flags, Title: "k0s", Unit: "k0scontroller", DataDir: "/var/lib/k0s/etcd",
-		DetectedBy: "the etcd that k0s has started, or a controller's unit", signature: regexp.MustCompile(`^/var/lib/k0s/`),
+		DetectedBy: "the etcd that k0s has started, or a controller's unit", signature: lazyregexp.New(`^/var/lib/k0s/`),
 		Configure: "Flags are in spec.storage.etcd.extraArgs in the k0s configuration.",
 		Restore:   k0sRestore, Recover: k0sRestore,
 		Replace: k0sReplace,
 	}),
 	systemdPlatform(Platform{
 		Name: MicroK8s, form: Flags, Title: "MicroK8s", Unit: "snap.microk8s.daemon-etcd", DataDir: "/var/snap/microk8s/common/var/run/etcd",
-		DetectedBy: "its arguments file", signature: regexp.MustCompile(`^/var/snap/microk8s/`),
+		DetectedBy: "its arguments file", signature: lazyregexp.New(`^/var/snap/microk8s/`),
 		Configure: "Flags are in /var/snap/microk8s/current/args/etcd.",
 	}),
 	{
-		Name: Talos, form: Flags, Title: "Talos", DataDir: DefaultDataDir, signature: regexp.MustCompile(`^/system/secrets/etcd/`),
+		Name: Talos, form: Flags, Title: "Talos", DataDir: DefaultDataDir, signature: lazyregexp.New(`^/system/secrets/etcd/`),
 		Status: []string{talosState}, Log: []string{"talosctl -n NODE logs etcd | etcd-monitor explain"},
 		Stop: []string{"# Shut down the node: Talos has no shell, and stops etcd only with its node."}, Start: []string{"talosctl -n NODE reboot"},
 		Configure: "Flags are etcd's extraArgs in the machine configuration. Reboot the nodes one at a time.",
@@ -126,14 +130,14 @@ var table = []Platform{
 	staticPodPlatform(Platform{
 		Name: OpenShift, Title: "OpenShift", Manifest: "/etc/kubernetes/manifests/etcd-pod.yaml", DataDir: DefaultDataDir,
 		DetectedBy: "the static pod in the openshift-etcd namespace",
-		signature:  regexp.MustCompile(`^/etc/kubernetes/static-pod-(certs|resources)/|openshift-etcd`),
+		signature:  lazyregexp.New(`^/etc/kubernetes/static-pod-(certs|resources)/|openshift-etcd`),
 		Log:        []string{"etcd-monitor explain /var/log/pods/openshift-etcd_etcd-*/etcd/*.log"},
 		Configure:  "The etcd operator writes the manifest. You can change only the settings that oc edit etcd cluster offers.",
 		Restore:    openShiftRestore, Recover: openShiftRecover,
 		Replace: procedure{text: `Follow "Replacing an unhealthy etcd member" in OpenShift's manual.`},
 	}),
 	{
-		Name: Pod, Title: "a pod", DataDir: DefaultDataDir, signature: regexp.MustCompile(`^https?://[^/]+\.svc(\.[a-z.]+)?:\d+$`),
+		Name: Pod, Title: "a pod", DataDir: DefaultDataDir, signature: lazyregexp.New(`^https?://[^/]+\.svc(\.[a-z.]+)?:\d+$`),
 		Status: []string{"kubectl describe pod POD"}, Log: []string{"kubectl logs POD -c etcd | etcd-monitor explain"},
 		Stop:  []string{"# Stop its pod, and run the commands in another one that mounts its volume. Do not touch the etcd of the node."},
 		Start: []string{"# Start its pod."}, Configure: "Flags are in the StatefulSet, or in the object of the operator or chart that writes it.",
@@ -177,7 +181,7 @@ func rancherPlatform(own Platform) Platform {
 	name := string(own.Name)
 	p := systemdPlatform(own)
 	p.Log, p.Stop = own.Log, own.Stop
-	p.DataDir, p.signature = "/var/lib/rancher/"+name+rancherEtcdSubdir, regexp.MustCompile(`^/var/lib/rancher/`+name+`/`)
+	p.DataDir = "/var/lib/rancher/" + name + rancherEtcdSubdir
 	p.Configure = `Flags are in {config}, as in etcd-arg: ["quota-backend-bytes=8589934592"].`
 
 	p.Renew = []string{"systemctl stop {unit}", name + " certificate rotate{root}", "systemctl start {unit}"}

@@ -8,9 +8,10 @@ package promql
 
 import (
 	"cmp"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 )
 
 // Cluster is the default name of the label that identifies an etcd cluster.
@@ -55,7 +56,7 @@ func jobMatcherSlot(text string) string { return "«guess:" + text + "»" }
 // does not override it.
 func LimitSlot(name, text string) string { return "«limit:" + name + "=" + text + "»" }
 
-var slotPattern = regexp.MustCompile(`«(\w+):([^»]*)»`)
+var slotPattern = lazyregexp.New(`«(\w+):([^»]*)»`)
 
 // Fill replaces every slot in form with its value for this site. If the slots are inside string literals, as
 // in JSON, the caller must escape s.Selector first. Label names never need escaping.

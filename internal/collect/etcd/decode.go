@@ -1,13 +1,13 @@
 package etcd
 
 import (
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -105,7 +105,7 @@ func quotaOf(version string, quota int64, reject func(string)) cluster.Opt[float
 // alarmText matches an alarm in Status.errors. It is the debug string of a protobuf: its
 // spacing varies between versions on purpose, a member ID of 0 is left out, and a type
 // that the member has no name for is a number.
-var alarmText = regexp.MustCompile(`(?:memberID:\s*(\d+)\s+)?\balarm:\s*([A-Z0-9_]{1,32})`)
+var alarmText = lazyregexp.New(`(?:memberID:\s*(\d+)\s+)?\balarm:\s*([A-Z0-9_]{1,32})`)
 
 // alarmsOf returns the alarms among the errors in Status.
 func alarmsOf(errors []string) []cluster.Alarm {

@@ -2,9 +2,10 @@ package etcdlog
 
 import (
 	"bytes"
-	"regexp"
 
 	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 )
 
 // The start of a zap entry: unescaped, inside a JSON string, and inside a CSV field.
@@ -79,7 +80,7 @@ func (r *reader) parseMultiline(text []byte, depth int) lineKind {
 
 // warningPattern matches warning and error levels and the wording of etcd's warnings, regardless of how an
 // export has quoted them.
-var warningPattern = regexp.MustCompile(`took too long|slow fdatasync|sync duration of|heartbeat on time|\b[WEC] \| |` +
+var warningPattern = lazyregexp.New(`took too long|slow fdatasync|sync duration of|heartbeat on time|\b[WEC] \| |` +
 	`level.{1,16}(warn|error|fatal|panic)|(warn|error|fatal|panic)(\s|\\+t)+\w+/\w+\.go:\d`)
 
 // endOfFirstTextEntry is like endOfFirstEntry, for the text format of etcd 3.4. It skips quoted text, because a
@@ -159,7 +160,7 @@ func containsEntry(field []byte) bool {
 	return bytes.Contains(field, entryStart) || bytes.Contains(field, slowRequestMarker)
 }
 
-var podLabel = regexp.MustCompile(`\b(?:pod|pod_name)"?[=:] ?"([^"]+)"`)
+var podLabel = lazyregexp.New(`\b(?:pod|pod_name)"?[=:] ?"([^"]+)"`)
 
 // podFromLabels returns the pod name from Loki or Fluent Bit labels, or nil if there is none.
 func podFromLabels(labels []byte) []byte {
@@ -187,4 +188,4 @@ func (r *reader) setSourceFromPrefix(prefix []byte) {
 	}
 }
 
-var sourceName = regexp.MustCompile(`^[a-z./][\w./-]+$`)
+var sourceName = lazyregexp.New(`^[a-z./][\w./-]+$`)

@@ -5,11 +5,11 @@ import (
 	"bytes"
 	"errors"
 	"io"
-	"regexp"
 	"time"
 
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
 
@@ -136,7 +136,7 @@ func (r *reader) count(o lineKind) {
 	}
 }
 
-var ansiEscapes = regexp.MustCompile("\x1b\\[[0-9;]*[mK]")
+var ansiEscapes = lazyregexp.New("\x1b\\[[0-9;]*[mK]")
 
 // parseLine resets the per-line state and parses one log line.
 func (r *reader) parseLine(line []byte) lineKind {

@@ -5,7 +5,10 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 )
 
 // parseTextLine parses a line that is not in a zap format: either etcd 3.4's text format, or a message about etcd
@@ -106,9 +109,9 @@ func (r *reader) parseBareLine(line []byte) lineKind {
 }
 
 var (
-	etcdExitLine     = regexp.MustCompile(`Killed process \d+ \(etcd\)|^etcd(\d*|-member|-server|@\S+)(\.service)?: ([Mm]ain process exited, code=\w+, status=(1|2|6|9|11|2\d\d)/|Failed with result 'oom-kill')`)
-	grpcLine         = regexp.MustCompile(`^([A-Z]+: )?\d{4}/\d\d/\d\d \S+ ([A-Z]+: )?(grpc|\[core\])`)
-	traceOrUsageLine = regexp.MustCompile(`^(goroutine \d|created by |PC=0x|\w{2,6} +0x[\da-f]+$|\[signal |panic\(|(main|runtime)\.|\S+/\S+\.\S+|\S+\.(go|s):\d|Usage:|etcd |(Start|Show|Run|Path to) )`)
+	etcdExitLine     = lazyregexp.New(`Killed process \d+ \(etcd\)|^etcd(\d*|-member|-server|@\S+)(\.service)?: ([Mm]ain process exited, code=\w+, status=(1|2|6|9|11|2\d\d)/|Failed with result 'oom-kill')`)
+	grpcLine         = lazyregexp.New(`^([A-Z]+: )?\d{4}/\d\d/\d\d \S+ ([A-Z]+: )?(grpc|\[core\])`)
+	traceOrUsageLine = lazyregexp.New(`^(goroutine \d|created by |PC=0x|\w{2,6} +0x[\da-f]+$|\[signal |panic\(|(main|runtime)\.|\S+/\S+\.\S+|\S+\.(go|s):\d|Usage:|etcd |(Start|Show|Run|Path to) )`)
 )
 
 // slowRequestMarker is a part of etcd 3.4's slow request warning that contains no quotes, and so survives escaping.
@@ -165,8 +168,8 @@ type translation struct {
 	literals, names [][]byte
 }
 
-// translations are tried in order. {name} captures a field, and a pattern can match anywhere in a line.
-var translations = compileTranslations([][2]string{
+// textMessages are tried in order. {name} captures a field, and a pattern can match anywhere in a line.
+var textMessages = [][2]string{
 	{`request "{request}" with result "{response}" took too long ({took})`, "apply request took too long"},
 	{`request "{request}" took too long ({took})`, "apply request took too long"},
 	{"apply entries took too long [{took} for", "apply request took too long"},
@@ -216,7 +219,9 @@ var translations = compileTranslations([][2]string{
 	{"permanently removed from the cluster", ""},
 	{"has already been bootstrapped", ""},
 	{"database space exceeded", ""},
-})
+}
+
+var translations = sync.OnceValue(func() []translation { return compileTranslations(textMessages) })
 
 func compileTranslations(patterns [][2]string) []translation {
 	placeholder := regexp.MustCompile(`\{([a-z-]*)\}`)
@@ -238,8 +243,9 @@ func compileTranslations(patterns [][2]string) []translation {
 func (r *reader) translate(message []byte) bool {
 	e := &r.entry
 	e.Message = message
-	for i := range translations {
-		t := &translations[i]
+	all := translations()
+	for i := range all {
+		t := &all[i]
 		var ok bool
 		e.fields, ok = t.match(message, e.fields[:0])
 		if !ok {

@@ -2,11 +2,12 @@ package etcdlog
 
 import (
 	"bytes"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 )
 
 // wrapper holds the metadata that log collectors have added to a line. Its timestamps are parsed only when needed.
@@ -53,7 +54,7 @@ func (w *wrapper) time(now time.Time) (at time.Time, zoned bool) {
 }
 
 // lokiLabels matches the label set that Loki's logcli prints before a line. It starts with a brace but is not JSON.
-var lokiLabels = regexp.MustCompile(`^\{(\w+=|\} )`)
+var lokiLabels = lazyregexp.New(`^\{(\w+=|\} )`)
 
 // maxWrapperDepth limits how deeply lines can be wrapped.
 const maxWrapperDepth = 6

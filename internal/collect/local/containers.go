@@ -7,12 +7,12 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
@@ -57,12 +57,12 @@ func (m *machine) findExitedContainers() {
 }
 
 // serverLogPattern matches log lines that an etcd server writes, but etcdctl, etcdutl and the proxies do not.
-var serverLogPattern = regexp.MustCompile(strings.Join([]string{
-	`(etcdmain/(etcd|config)|(embed|etcdserver|rafthttp)/\w+)\.go:\d`,
-	`\| (etcdmain|embed|etcdserver|rafthttp): `, // etcd 3.4
-	`etcd \[flags\]`,      // usage text after an invalid flag
-	`Starting etcd setup`, // Bitnami's script, before it starts a member
-}, "|"))
+var serverLogPattern = lazyregexp.New(
+	`(etcdmain/(etcd|config)|(embed|etcdserver|rafthttp)/\w+)\.go:\d|` +
+		`\| (etcdmain|embed|etcdserver|rafthttp): |` + // etcd 3.4
+		`etcd \[flags\]|` + // usage text after an invalid flag
+		`Starting etcd setup`, // Bitnami's script, before it starts a member
+)
 
 // isServerLog reports whether an etcd server wrote the log, rather than another program that was run from
 // the etcd image or under the name etcd.

@@ -2,10 +2,10 @@ package local
 
 import (
 	"context"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
@@ -100,17 +100,17 @@ func (e *environment) resolveVariable(name string, certain bool) host.Word {
 }
 
 var (
-	variableName = regexp.MustCompile(`^[A-Za-z_]\w*$`)
+	variableName = lazyregexp.New(`^[A-Za-z_]\w*$`)
 
 	// These match a reference to a variable, or an escaped dollar sign.
-	unitVariableRef = regexp.MustCompile(`\$\$|\$\{[^$}]*\}`)
-	podVariableRef  = regexp.MustCompile(`\$\$|\$\(\w+\)`)
+	unitVariableRef = lazyregexp.New(`\$\$|\$\{[^$}]*\}`)
+	podVariableRef  = lazyregexp.New(`\$\$|\$\(\w+\)`)
 )
 
 // expand substitutes the variable references in a word. In a unit, an unset variable is empty. In a pod, it
 // is unresolved, because it may be set somewhere that we cannot see. If the word's value is a single
 // variable, the word takes on that variable's origin.
-func (e *environment) expand(w host.Word, references *regexp.Regexp) host.Word {
+func (e *environment) expand(w host.Word, references *lazyregexp.Regexp) host.Word {
 	w.Text = references.ReplaceAllStringFunc(w.Text, func(reference string) string {
 		if reference == "$$" {
 			return "$"
@@ -144,7 +144,7 @@ func (e *environment) settings(args []host.Word) host.Settings {
 // systemdEnvOrigin is the origin of the variables that systemd gives to all units.
 var systemdEnvOrigin = host.Origin{File: "systemctl show-environment"}
 
-var defaultEnvironment = regexp.MustCompile(`(?m)^\s*DefaultEnvironment\s*=\s*\S`)
+var defaultEnvironment = lazyregexp.New(`(?m)^\s*DefaultEnvironment\s*=\s*\S`)
 
 // managerEnvironment returns the variables that systemd gives to all units.
 func managerEnvironment(ctx context.Context) *environment {

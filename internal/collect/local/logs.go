@@ -8,11 +8,11 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
@@ -48,7 +48,7 @@ func (c *candidate) findLog(mayRead func(file string) bool) {
 	}
 }
 
-var dockerID = regexp.MustCompile(`docker[-/]([0-9a-f]{64})`)
+var dockerID = lazyregexp.New(`docker[-/]([0-9a-f]{64})`)
 
 // findInDocker finds the member's Docker log files and restart count. It ignores other users' processes,
 // because users can choose the names of their cgroups.
@@ -132,7 +132,7 @@ func journalTime(line []byte) time.Time {
 	return time.Time{}
 }
 
-var k0sLine = regexp.MustCompile(`(?m)k0s(\[\d+\]: )time="[^"]*" level=\w+ msg="(.*)" (?:chunk=\d+ )?component=etcd\b.*$`)
+var k0sLine = lazyregexp.New(`(?m)k0s(\[\d+\]: )time="[^"]*" level=\w+ msg="(.*)" (?:chunk=\d+ )?component=etcd\b.*$`)
 
 // unwrapK0sLines extracts etcd's log lines from the k0s log lines that wrap them.
 func unwrapK0sLines(text []byte) []byte {

@@ -6,11 +6,11 @@ import (
 	"net"
 	"net/netip"
 	"os"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
@@ -117,7 +117,7 @@ func (m *machine) listSockets() {
 
 // containerBridge matches the names of the bridge interfaces that Docker, Podman and CNI plugins create for
 // local containers.
-var containerBridge = regexp.MustCompile(`^(docker\d|br-[0-9a-f]{12}$|(cni-)?podman\d|cni\d)`)
+var containerBridge = lazyregexp.New(`^(docker\d|br-[0-9a-f]{12}$|(cni-)?podman\d|cni\d)`)
 
 // networkInfo holds the sockets on which a process listens and the addresses at which it can be reached.
 type networkInfo struct {

@@ -4,10 +4,10 @@ import (
 	"context"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/datadir"
@@ -15,7 +15,7 @@ import (
 )
 
 // movedAsideDir matches the directories to which etcd-monitor's recovery steps move old data.
-var movedAsideDir = regexp.MustCompile(`\.(old|before-[a-z]+)\.\w{4}$`)
+var movedAsideDir = lazyregexp.New(`\.(old|before-[a-z]+)\.\w{4}$`)
 
 // findOtherDataDirs returns unused data directories near the member's own that belong to a member with the same
 // name or peer URL. The member may have used one of them before a setting was changed.

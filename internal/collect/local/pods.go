@@ -6,13 +6,13 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"go.yaml.in/yaml/v4"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
@@ -79,7 +79,7 @@ func manifestNameRank(manifest string) int {
 	return 2
 }
 
-var mentionsEtcd = regexp.MustCompile(`(?m)^\s*-?\s*"?(/\S*/)?etcd"?\s*$|name"?:\s*"?etcd\b`)
+var mentionsEtcd = lazyregexp.New(`(?m)^\s*-?\s*"?(/\S*/)?etcd"?\s*$|name"?:\s*"?etcd\b`)
 
 // readManifest returns the member that a manifest defines and its pod's namespace/name, or nil if the
 // manifest defines no member.

@@ -5,20 +5,20 @@ import (
 	"errors"
 	"io/fs"
 	"os"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
 // etcdProgram matches common names of the etcd binary, such as etcd and etcd-v3.5.9.
-var etcdProgram = regexp.MustCompile(`^etcd(-?v?[\d.]+)?$`)
+var etcdProgram = lazyregexp.New(`^etcd(-?v?[\d.]+)?$`)
 
 // process is an etcd process, or a k3s server that embeds etcd.
 type process struct {
@@ -105,7 +105,7 @@ func (p *process) sharesNamespace(namespace string) bool {
 
 // systemCgroupPattern matches the cgroup of a system service. It is anchored at the root, because users can create
 // cgroups of any name under their own.
-var systemCgroupPattern = regexp.MustCompile(`(?m)^\d+:[^:\n]*:/system\.slice/(?:system-[^/\n]+\.slice/)?([^/\n]+)\.service$`)
+var systemCgroupPattern = lazyregexp.New(`(?m)^\d+:[^:\n]*:/system\.slice/(?:system-[^/\n]+\.slice/)?([^/\n]+)\.service$`)
 
 // unit returns the name of the systemd service in which the process runs, or "" if there is none.
 func (p *process) unit() string {

@@ -1,10 +1,10 @@
 package local
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
@@ -22,14 +22,14 @@ var (
 	inertCommands = slices.Concat(simplePrograms, strings.Fields(": [ cat cd cp etcdctl etcdutl exit false install ln mv touch ulimit umask"))
 
 	// harmlessShellOption matches the shell options that affect neither word expansion nor variables.
-	harmlessShellOption = regexp.MustCompile(`^([-+][ceuvx]*o?|errexit|nounset|pipefail|xtrace)$`)
-	scriptOption        = regexp.MustCompile(`^-\w*c\w*$`)
+	harmlessShellOption = lazyregexp.New(`^([-+][ceuvx]*o?|errexit|nounset|pipefail|xtrace)$`)
+	scriptOption        = lazyregexp.New(`^-\w*c\w*$`)
 	// shellVariable matches the variables that the shell itself sets or interprets.
-	shellVariable = regexp.MustCompile(`^(_|IFS|PS4|(OLD)?PWD|S?RANDOM|SECONDS|LINENO|E?UID|PPID|BASH\w*)$`)
+	shellVariable = lazyregexp.New(`^(_|IFS|PS4|(OLD)?PWD|S?RANDOM|SECONDS|LINENO|E?UID|PPID|BASH\w*)$`)
 
 	// These match substitutions that assign no variable and whose end can be found reliably.
-	plainParameter = regexp.MustCompile(`^\w+((:?[-+?]|[#%])[\w.,:/*#%-]*)?$`)
-	plainCommand   = regexp.MustCompile(`^\(([^()'"\\#]|'[^'()]*'|"[^"()\\]*")*\)$`)
+	plainParameter = lazyregexp.New(`^\w+((:?[-+?]|[#%])[\w.,:/*#%-]*)?$`)
+	plainCommand   = lazyregexp.New(`^\(([^()'"\\#]|'[^'()]*'|"[^"()\\]*")*\)$`)
 )
 
 // etcdInScript finds the command that runs etcd in a shell script. If there are several, as in the branches

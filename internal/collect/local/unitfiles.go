@@ -5,10 +5,10 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
@@ -21,7 +21,7 @@ var unitSearchPath = []string{
 }
 
 // mayRunEtcdPattern matches the name or the command of a unit that may run a member.
-var mayRunEtcdPattern = regexp.MustCompile(`(?m)(^|[/=\s"'])(etcd|k3s|rke2|k0s)([^a-z]|$)`)
+var mayRunEtcdPattern = lazyregexp.New(`(?m)(^|[/=\s"'])(etcd|k3s|rke2|k0s)([^a-z]|$)`)
 
 // unit is a systemd service unit, merged with its drop-ins.
 type unit struct {
@@ -175,7 +175,7 @@ const strayFlagsKey = "--"
 
 func isComment(line string) bool { return strings.HasPrefix(line, "#") || strings.HasPrefix(line, ";") }
 
-var specifierPattern = regexp.MustCompile(`%[%a-zA-Z]`)
+var specifierPattern = lazyregexp.New(`%[%a-zA-Z]`)
 
 // expandSpecifiers expands specifiers such as %i; see systemd.unit(5). Unsupported specifiers become unresolved.
 func (u *unit) expandSpecifiers(w host.Word) host.Word {

@@ -5,10 +5,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -34,7 +34,7 @@ func (m *machine) findInUnit(u *unit) {
 }
 
 // memberUnitPattern matches the names of units that run a member, as opposed to units such as backup jobs.
-var memberUnitPattern = regexp.MustCompile(`^etcd(\d?|-member|-server|-events)(@.*)?$`)
+var memberUnitPattern = lazyregexp.New(`^etcd(\d?|-member|-server|-events)(@.*)?$`)
 
 // findScriptWrappedUnits adds the members of units that start etcd through a wrapper script. The script is not
 // read and may start a container, so a unit without its own etcd process is added only if no other etcd on

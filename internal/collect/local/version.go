@@ -5,11 +5,12 @@ import (
 	"debug/buildinfo"
 	"io"
 	"path/filepath"
-	"regexp"
 	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 )
 
-var releaseInTag = regexp.MustCompile(`:v?(3\.\d+\.\d+)[^/:]*(@.*)?$`)
+var releaseInTag = lazyregexp.New(`:v?(3\.\d+\.\d+)[^/:]*(@.*)?$`)
 
 // findVersion determines the etcd version from the image tag or the binary's build information. It never runs
 // the binary.

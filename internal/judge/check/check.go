@@ -119,9 +119,9 @@ var subjects = []subject{
 	thisHost, leftovers, startChecks, settings, lostData, disturbances, clientErrors, notices, monitoring,
 }
 
-// catalogue holds the checks of all subjects, and position maps each ID to its index in catalogue.
+// catalogue points to the checks of all subjects, and catalogueIndex maps each ID to its index in catalogue.
 var (
-	catalogue      []Check
+	catalogue      []*Check
 	catalogueIndex = map[ID]int{}
 )
 
@@ -129,7 +129,8 @@ var (
 // initialisation cycle.
 func init() {
 	for _, s := range subjects {
-		for _, c := range s.checks {
+		for i := range s.checks {
+			c := &s.checks[i]
 			if c.Alert != CatchAll || c.ID == CatchAllKind { // Skip the CatchAll alert's runbook, which only refers back to the check.
 				c.Runbook = cmp.Or(c.Runbook, c.Alert)
 			}
@@ -143,13 +144,19 @@ func init() {
 }
 
 // All returns a copy of the catalogue, grouped by subject.
-func All() []Check { return slices.Clone(catalogue) }
+func All() []Check {
+	all := make([]Check, len(catalogue))
+	for i, c := range catalogue {
+		all[i] = *c
+	}
+	return all
+}
 
 // Check returns the catalogue entry for the ID. For an unknown ID, such as one from a later version, only the
 // ID field is set.
 func (id ID) Check() *Check {
 	if i, ok := catalogueIndex[id]; ok {
-		return &catalogue[i]
+		return catalogue[i]
 	}
 	return &Check{ID: id}
 }
@@ -159,8 +166,8 @@ func (id ID) Has(traits Trait) bool { return id.Check().Traits&traits != 0 }
 
 // IDForAlertKind returns the check ID for a value of the bundled alerts' kind label, or "" if there is none.
 func IDForAlertKind(kind string) ID {
-	for i := range catalogue {
-		if c := &catalogue[i]; string(c.ID) == kind || slices.Contains(c.Kinds, kind) {
+	for _, c := range catalogue {
+		if string(c.ID) == kind || slices.Contains(c.Kinds, kind) {
 			return c.ID
 		}
 	}

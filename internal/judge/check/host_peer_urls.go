@@ -2,11 +2,11 @@ package check
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
@@ -131,7 +131,7 @@ func (in *inspection) mayListenAt(s host.Settings, url string, moved bool) bool 
 	})
 }
 
-var memberID = regexp.MustCompile(`\b[0-9a-f]{8,16}\b`)
+var memberID = lazyregexp.New(`\b[0-9a-f]{8,16}\b`)
 
 // peerURLFigures returns a figure with the peer URL of each other member whose ID appears in the finding's log line.
 func (in *inspection) peerURLFigures(logged Finding) (figures []string) {

@@ -1,11 +1,11 @@
 package check
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
@@ -126,7 +126,7 @@ func (in *inspection) checkValues(reported []host.Setting) (rejected []host.Sett
 }
 
 // interdependentFlags matches the flags that other checks compare with each other or use to locate files and data.
-var interdependentFlags = regexp.MustCompile(`^name$|-(urls|dir|file|auth)$|tls|^initial-cluster$|^(discovery|heartbeat|election|auto-compaction-mode)`)
+var interdependentFlags = lazyregexp.New(`^name$|-(urls|dir|file|auth)$|tls|^initial-cluster$|^(discovery|heartbeat|election|auto-compaction-mode)`)
 
 // wouldMisleadChecks reports whether the other checks would draw wrong conclusions from a rejected setting.
 func (in *inspection) wouldMisleadChecks(s host.Setting) bool {
@@ -207,7 +207,7 @@ func (in *inspection) unknownSettingHint(s host.Setting) string {
 func (in *inspection) versionLabel() string { return strings.TrimSpace("etcd " + in.minorVersion()) }
 
 // systemdDirective matches the start of a directive or a section header in a systemd unit.
-var systemdDirective = regexp.MustCompile(`^[A-Z][a-z]\w+=|^\[[A-Z]\w+\]$`)
+var systemdDirective = lazyregexp.New(`^[A-Z][a-z]\w+=|^\[[A-Z]\w+\]$`)
 
 // checkCommandLine returns the arguments that would make etcd exit. It skips stray arguments after a rejected
 // one, which may have caused them.

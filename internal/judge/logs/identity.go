@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"regexp"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcdlog"
 )
@@ -41,8 +41,8 @@ func (m *member) recordIdentity(e *etcdlog.Entry) {
 }
 
 var (
-	nameFlag = regexp.MustCompile(`"--?name(?:=|", ?")([^"]+)"`)
-	pathFlag = regexp.MustCompile(`"--?(?:cert|config)-file(?:=|", ?")([^"]+)"`)
+	nameFlag = lazyregexp.New(`"--?name(?:=|", ?")([^"]+)"`)
+	pathFlag = lazyregexp.New(`"--?(?:cert|config)-file(?:=|", ?")([^"]+)"`)
 )
 
 // nameAtStart returns the member name in a startup entry, or "" for any other entry. It also checks the

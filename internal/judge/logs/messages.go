@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"maps"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/logging"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcdlog"
@@ -178,7 +178,7 @@ func (a *Analysis) reportClientErrors() (all []Finding) {
 	return all
 }
 
-var numberPattern = regexp.MustCompile(`[0-9a-f]*[0-9][0-9a-f]*`)
+var numberPattern = lazyregexp.New(`[0-9a-f]*[0-9][0-9a-f]*`)
 
 // addWarning records a line that matches no problem type, unless the timeline and the cause analysis already
 // cover it.

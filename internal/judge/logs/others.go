@@ -3,9 +3,9 @@ package logs
 import (
 	"bytes"
 	"cmp"
-	"regexp"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/logging"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
@@ -104,7 +104,7 @@ func isJSONFragment(text []byte) bool {
 	return containsAny(before, `":"`) || hasPrefix(bytes.TrimSpace(before), `"`) && containsAny(before, `": `)
 }
 
-var klogLevel = regexp.MustCompile(`\b([IWEF])\d{4} \d\d:`)
+var klogLevel = lazyregexp.New(`\b([IWEF])\d{4} \d\d:`)
 
 // matchGenericRule classifies a message by generic keywords such as "timeout". It returns nil if the message
 // reports no failure.

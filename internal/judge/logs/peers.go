@@ -1,9 +1,9 @@
 package logs
 
 import (
-	"regexp"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcdlog"
 )
 
@@ -44,7 +44,7 @@ func (m *member) addDialFailure(peer []byte, e *etcdlog.Entry) {
 
 // dialTargetPattern matches the address or host name in a Go dial error. A match never starts with a dash, so it cannot
 // be mistaken for a command-line option.
-var dialTargetPattern = regexp.MustCompile(`dial tcp ([\d.]+:\d+|\[[\da-f:.]+\]:\d+)|lookup (\w[\w.-]*)[: ]`)
+var dialTargetPattern = lazyregexp.New(`dial tcp ([\d.]+:\d+|\[[\da-f:.]+\]:\d+)|lookup (\w[\w.-]*)[: ]`)
 
 // failingPeers returns the peers to which connections are still failing for the given reason, in the format
 // of [check.Finding.Peers].

@@ -1,11 +1,11 @@
 package logs
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcdlog"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
@@ -64,8 +64,8 @@ func (a *Analysis) explainedByCertificates(f Finding) bool {
 }
 
 var (
-	clientSANMismatch = regexp.MustCompile(`"([^"]+)" does not match any of DNSNames \[([^\]]+)\]`)
-	serverSANMismatch = regexp.MustCompile(`certificate is valid for (.+), not ([\w.:-]+)`)
+	clientSANMismatch = lazyregexp.New(`"([^"]+)" does not match any of DNSNames \[([^\]]+)\]`)
+	serverSANMismatch = lazyregexp.New(`certificate is valid for (.+), not ([\w.:-]+)`)
 )
 
 // certificateDetails returns extra sentences for a certificate problem: which names the certificate covers,

@@ -4,11 +4,11 @@ import (
 	"bytes"
 	"cmp"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcdlog"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
@@ -40,9 +40,9 @@ type problemType struct {
 	verb   verbPhrase
 	text   string // the description, such as "it cannot load its certificate or key"
 
-	level   etcdlog.Level  // the minimum log level for a match
-	phrases []string       // matches if the message or its error contains any of these
-	pattern *regexp.Regexp // optional, for messages that no fixed phrase can match
+	level   etcdlog.Level      // the minimum log level for a match
+	phrases []string           // matches if the message or its error contains any of these
+	pattern *lazyregexp.Regexp // optional, for messages that no fixed phrase can match
 
 	namesNoCause     bool // names no cause, so it is listed after problems that do
 	mayMatchHarmless bool // its phrases also occur in harmless lines

@@ -1,9 +1,9 @@
 package logs
 
 import (
-	"regexp"
 	"slices"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcdlog"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
@@ -103,7 +103,7 @@ var dataProblems = []problemType{
 			"bad wal name", "parse correct name should never fail", "failed to recover from snapshot", "recovered store from snapshot error",
 			"cannot use none as id", // An empty WAL contains no member ID.
 		},
-		pattern: regexp.MustCompile(`(^|[ (])(wal|walpb|snap): `), // Match these packages' errors, but not paths ending in their names.
+		pattern: lazyregexp.New(`(^|[ (])(wal|walpb|snap): `), // Match these packages' errors, but not paths ending in their names.
 	},
 	{
 		id: check.LostLog, level: etcdlog.Error, verb: doesNotStart,
@@ -135,7 +135,7 @@ var dataProblems = []problemType{
 			"failed to unmarshal lease", "lease ID must be 8-byte", "unmarshal confState json", "when getting cluster version from backend",
 			"failed to unmarshal downgrade information", "downgrade target version from backend",
 		},
-		pattern: regexp.MustCompile(`^bucket \S+ does not exist`),
+		pattern: lazyregexp.New(`^bucket \S+ does not exist`),
 	},
 	{ // etcd reads its database through mmap, so a disk error also appears as a memory fault.
 		id: check.CorruptDatabase, level: etcdlog.Error, verb: hasStopped, phrases: []string{"unexpected fault address"},
@@ -182,7 +182,7 @@ var clusterProblems = []problemType{
 			"invalid downgrade", "incompatible with current running cluster", "cannot downgrade storage", "storage schema", "storage version",
 			"cannot create migration plan", "missing term information", "not implemented apply",
 		},
-		pattern: regexp.MustCompile(`version \S+ is not supported`),
+		pattern: lazyregexp.New(`version \S+ is not supported`),
 	},
 	{
 		id: check.JoinPeersUnreachable, kind: kindCannotJoin, level: etcdlog.Error, verb: doesNotStart,
@@ -241,7 +241,7 @@ var settingProblems = []problemType{
 			"but missing from --initial", "couldn't find local name", "to match --initial-cluster", "initial cluster unset",
 			"member exists with identical ID", "error setting up initial cluster",
 		},
-		pattern: regexp.MustCompile(`initial cluster \S+ has duplicate url`),
+		pattern: lazyregexp.New(`initial cluster \S+ has duplicate url`),
 	},
 	{
 		id: check.URLInvalid, kind: kindConfiguration, level: etcdlog.Fatal, verb: doesNotStart, text: "one of its URLs is missing or malformed",
@@ -286,7 +286,7 @@ var settingProblems = []problemType{
 	{
 		id: check.ConfigFileUnreadable, kind: kindConfiguration, level: etcdlog.Fatal, verb: doesNotStart, text: "it cannot read its configuration file",
 		phrases: []string{"error converting YAML", "error unmarshaling JSON", ".yml: ", ".yaml: "},
-		pattern: regexp.MustCompile(`^(failed to verify flags:|error verifying flags,) (open|read) `),
+		pattern: lazyregexp.New(`^(failed to verify flags:|error verifying flags,) (open|read) `),
 	},
 	{
 		id: check.SettingInvalid, kind: kindConfiguration, level: etcdlog.Fatal, verb: doesNotStart, text: "one of its settings has an invalid value",
@@ -335,7 +335,7 @@ var runtimeProblems = []problemType{
 		phrases: []string{"self-signed c", "could not get certs", "failed to find any PEM", "private key does not match"},
 		// A bare "open" error must concern a certificate or a key, because etcd's errors about the data
 		// directory say so explicitly.
-		pattern: regexp.MustCompile(`^((listener|discovery) failed: )?open \S+: no such file`),
+		pattern: lazyregexp.New(`^((listener|discovery) failed: )?open \S+: no such file`),
 	},
 	{
 		id: check.CertificateFiles, level: etcdlog.Fatal, mayMatchHarmless: true, verb: doesNotStart, text: "it cannot load its certificate or key",
@@ -343,7 +343,7 @@ var runtimeProblems = []problemType{
 	},
 	{
 		id: check.CertificateFiles, level: etcdlog.Error, exits: true, verb: doesNotStart, text: "it cannot load its certificate or key",
-		pattern: regexp.MustCompile(`^creating peer listener failed: (x509|tls): `),
+		pattern: lazyregexp.New(`^creating peer listener failed: (x509|tls): `),
 	},
 	{
 		id: check.CertificateWrongName, kind: kindRejected, effect: effectDegrades, level: etcdlog.Warn, handshake: true,
@@ -390,7 +390,7 @@ var runtimeProblems = []problemType{
 	{ // Any program can connect to a peer port, so only outgoing connections are certain to involve a peer.
 		id: check.PeerSchemeDiffers, effect: effectDegrades, level: etcdlog.Warn, handshake: true, peersOnly: true, namesNoCause: true,
 		text:    "is rejecting connections without TLS on its peer port, either from a peer that has an http URL for it or from another program",
-		pattern: regexp.MustCompile(`^rejected connection.*does not look like a TLS handshake`),
+		pattern: lazyregexp.New(`^rejected connection.*does not look like a TLS handshake`),
 	},
 	{
 		id: check.PeerSchemeDiffers, effect: effectDegrades, level: etcdlog.Warn, handshake: true, peersOnly: true,
@@ -461,7 +461,7 @@ var fallbackProblems = []problemType{
 	{
 		id: check.DefinitionInvalid, kind: "crashed", level: etcdlog.Fatal, verb: doesNotStart, text: "systemd fails before it runs etcd",
 		phrases: []string{"status=203/EXEC"},
-		pattern: regexp.MustCompile(`code=exited, status=2[0-4]\d/[A-Z]`), // systemd's own exit codes; see systemd.exec(5).
+		pattern: lazyregexp.New(`code=exited, status=2[0-4]\d/[A-Z]`), // systemd's own exit codes; see systemd.exec(5).
 	},
 	{id: check.Killed, kind: "crashed", level: etcdlog.Fatal, namesNoCause: true, text: "was killed", phrases: []string{"code=killed, status=9/"}},
 	{id: check.Killed, kind: "crashed", level: etcdlog.Fatal, text: "was killed by SIGQUIT", phrases: []string{"SIGQUIT: quit"}},

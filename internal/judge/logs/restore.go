@@ -2,9 +2,9 @@ package logs
 
 import (
 	"bytes"
-	"regexp"
 	"slices"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcdlog"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
@@ -20,7 +20,7 @@ var (
 )
 
 // restoreFileError matches etcdutl's final error if it names a backup or a path that a restore creates.
-var restoreFileError = regexp.MustCompile(
+var restoreFileError = lazyregexp.New(
 	`^Error: (mkdir \S*etcd\S*|(open|read|seek|write|sync|mkdir) \S*((\.db|snapshot|backup)[^/\s]*|/member(/\S+)?)): `)
 
 // trackRestore tracks whether a restore is in progress. If the message is a known error that ends a restore,

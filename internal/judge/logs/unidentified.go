@@ -3,10 +3,10 @@ package logs
 import (
 	"cmp"
 	"path/filepath"
-	"regexp"
 	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 )
 
 // etcd often exits before it logs its member ID. The code in this file prevents such a log from being counted
@@ -46,8 +46,8 @@ func (m *member) isSameMemberAs(other *member) bool {
 }
 
 var (
-	rotationSuffix   = regexp.MustCompile(`\.log([.-][\d-]+)?(\.(gz|zst|bz2))?$`)
-	podRestartSuffix = regexp.MustCompile(`(_[^/]+/[^/]+)/\d+\.log$`)
+	rotationSuffix   = lazyregexp.New(`\.log([.-][\d-]+)?(\.(gz|zst|bz2))?$`)
+	podRestartSuffix = lazyregexp.New(`(_[^/]+/[^/]+)/\d+\.log$`)
 )
 
 // logSeriesPath returns the part of a path that stays the same when a log is rotated or the kubelet restarts a container.

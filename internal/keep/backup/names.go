@@ -2,9 +2,10 @@ package backup
 
 import (
 	"path"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 )
 
 // minSealedSize is the minimum size of an encrypted or compressed backup, in bytes. It is smaller than any
@@ -15,10 +16,10 @@ const minSealedSize = 256
 var (
 	// sealedExtension matches the file extensions of encryption and compression programs, whose files may not
 	// start with magic bytes that we recognise.
-	sealedExtension = regexp.MustCompile(`\.(enc|encrypted|crypt|cpt|aes|age|gpg|pgp|kms|xz|txz|lz|lz4|lzma|lzo|br|sz|snappy|7z|rar|z|zlib)$`)
+	sealedExtension = lazyregexp.New(`\.(enc|encrypted|crypt|cpt|aes|age|gpg|pgp|kms|xz|txz|lz|lz4|lzma|lzo|br|sz|snappy|7z|rar|z|zlib)$`)
 	// nonBackupName matches the names of other files that are commonly kept next to backups, even if
 	// compression or log rotation has added a suffix.
-	nonBackupName = regexp.MustCompile(`\.(log|txt|md|csv|json|ya?ml|conf|env|sh|sql|key|crt|pem|sig|md5|sha\d*)(sum)?([-.].*)?$|` +
+	nonBackupName = lazyregexp.New(`\.(log|txt|md|csv|json|ya?ml|conf|env|sh|sql|key|crt|pem|sig|md5|sha\d*)(sum)?([-.].*)?$|` +
 		`^(pki|certs?|certificates|manifests|static_kuberesources|kubeconfig|token|syslog|messages|readme|notes|sha\d+sums)([-_.]|$)`)
 )
 

@@ -7,14 +7,15 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 )
 
 // partName matches the name of a temporary file or directory. It captures the final name and the host's mark,
 // which versions up to 1.5.0 did not write.
-var partName = regexp.MustCompile(`^\.(.+)\.(etcd-monitor-[0-9a-f]{8}-)?\d+\.part$`)
+var partName = lazyregexp.New(`^\.(.+)\.(etcd-monitor-[0-9a-f]{8}-)?\d+\.part$`)
 
 // otherHostGrace is how long the temporary files of other hosts are spared after their last change, because
 // some network file systems do not share locks.

@@ -2,21 +2,22 @@ package backup
 
 import (
 	"path"
-	"regexp"
 	"strconv"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 )
 
 var (
 	// timeInName matches a Unix time in seconds or milliseconds, as k3s and Gardener write it, or a date with
 	// an optional time of day and time zone. Various separators are accepted.
-	timeInName = regexp.MustCompile(`(?P<unix>1\d{9})(?:\d{3})?` + notADigit + `|` +
+	timeInName = lazyregexp.New(`(?P<unix>1\d{9})(?:\d{3})?` + notADigit + `|` +
 		`(?P<year>20\d\d)[-_.]?(?P<month>[01]\d)[-_.]?(?P<day>[0-3]\d)` +
 		`(?:[-_T. ]?(?P<hour>[0-2]\d)[-:_.]?(?P<minute>[0-5]\d)(?:[-:_.]?(?P<second>[0-5]\d)(?:\.\d+)?)?(?P<zone>Z|[-+][01]\d:[0-5]\d|\+[01]\d[0-5]\d)?)?` + notADigit)
 
 	// kubesprayDirectory matches the directories of kubespray, which puts the backup time in the directory
 	// name. A time in any other directory name could just as well be part of the cluster name.
-	kubesprayDirectory = regexp.MustCompile(`^etcd-\d{4}-\d\d-\d\d_\d\d:\d\d:\d\d$`)
+	kubesprayDirectory = lazyregexp.New(`^etcd-\d{4}-\d\d-\d\d_\d\d:\d\d:\d\d$`)
 )
 
 const notADigit = `(?:\D|$)`

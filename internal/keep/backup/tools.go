@@ -5,9 +5,10 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 )
 
 // A backupTool is another program that lists, dates and prunes backups by its own rules. Files that we write
@@ -16,7 +17,7 @@ import (
 type backupTool struct {
 	name string
 	// backup matches the path of one of its backups.
-	backup *regexp.Regexp
+	backup *lazyregexp.Regexp
 	// ownsDirectory is true if even a hidden file in a backup's directory on disk misleads the tool.
 	ownsDirectory bool
 	// hazardText describes what the tool does with a record named NAME.json. It is empty if moving the record
@@ -29,14 +30,14 @@ var (
 	// (etcd-backup-restore, ParseSnapshot).
 	gardener = &backupTool{
 		name:       "Gardener",
-		backup:     regexp.MustCompile(`/(Full|Incr)-\d+-\d+-\d+(\.[^/]*)?$`),
+		backup:     lazyregexp.New(`/(Full|Incr)-\d+-\d+-\d+(\.[^/]*)?$`),
 		hazardText: "takes them for snapshots, and may try to restore one",
 	}
 	// k3s lists every file under its directory as a snapshot. Among the files with its configurable name
 	// prefix, it keeps only the newest ones (pkg/etcd/snapshot.go). RKE2 uses the same code.
 	k3s = &backupTool{
 		name:          "k3s or RKE2",
-		backup:        regexp.MustCompile(`/([^/]+-[^/]+-1\d{9}|etcd-snapshot-1\d{9})(\.zip)?$`),
+		backup:        lazyregexp.New(`/([^/]+-[^/]+-1\d{9}|etcd-snapshot-1\d{9})(\.zip)?$`),
 		ownsDirectory: true,
 		hazardText:    "takes them for snapshots, and removes real snapshots in their place",
 	}
@@ -44,14 +45,14 @@ var (
 	// prune-backups).
 	openShift = &backupTool{
 		name:       "OpenShift",
-		backup:     regexp.MustCompile(`/snapshot_\d{4}-\d\d-\d\d_\d{6}[^/]*\.db$`),
+		backup:     lazyregexp.New(`/snapshot_\d{4}-\d\d-\d\d_\d{6}[^/]*\.db$`),
 		hazardText: "dates a backup by the newest file in its directory, and may remove newer backups first",
 	}
 	// kubespray prunes directories by their ctime, which changes irreversibly whenever an entry is added or
 	// removed (roles/etcd/handlers/backup_cleanup.yml).
 	kubespray = &backupTool{
 		name:          "kubespray",
-		backup:        regexp.MustCompile(`/etcd-\d{4}-\d\d-\d\d_\d\d:\d\d:\d\d/[^/]+$`),
+		backup:        lazyregexp.New(`/etcd-\d{4}-\d\d-\d\d_\d\d:\d\d:\d\d/[^/]+$`),
 		ownsDirectory: true,
 	}
 
@@ -110,7 +111,7 @@ func toolOf(ctx context.Context, backend Backend, name string) *backupTool {
 }
 
 // generatedName matches the names that ctl gives to the backups that it saves in a directory.
-var generatedName = regexp.MustCompile(`-\d{8}T\d{6}\.\d{3}Z\.db$`)
+var generatedName = lazyregexp.New(`-\d{8}T\d{6}\.\d{3}Z\.db$`)
 
 // IsGeneratedName reports whether ctl has chosen the name of a backup.
 func IsGeneratedName(name string) bool { return generatedName.MatchString(name) }

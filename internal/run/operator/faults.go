@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
@@ -80,7 +80,7 @@ func validTargets(targets []*target) []*target {
 }
 
 // clusterKeyPattern matches a configuration key such as clusters[3].tls, and captures the index and the rest of the key.
-var clusterKeyPattern = regexp.MustCompile(`^clusters\[(\d+)\]\.?(.*)`)
+var clusterKeyPattern = lazyregexp.New(`^clusters\[(\d+)\]\.?(.*)`)
 
 // targetForKey returns the target that a configuration key belongs to, and the part of the key after the list index.
 // It returns nil if the key belongs to no target.
@@ -98,12 +98,12 @@ func targetForKey(key string, own int, written []*target) (*target, string) {
 }
 
 // versionDirPattern matches the path of a version directory in the volume, which changes with every write.
-var versionDirPattern = regexp.MustCompile(`\S*/version-\d+/`)
+var versionDirPattern = lazyregexp.New(`\S*/version-\d+/`)
 
 func stripVersionDir(message string) string { return versionDirPattern.ReplaceAllString(message, "") }
 
 // otherClusterPattern matches a reference to another cluster by name in a configuration message.
-var otherClusterPattern = regexp.MustCompile(`the cluster "[^"]*"`)
+var otherClusterPattern = lazyregexp.New(`the cluster "[^"]*"`)
 
 // statusMessage rewrites a configuration message for the object's status. It replaces file paths with the keys of
 // the Secret, and removes other clusters' names, which must not be disclosed to this tenant.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcd-monitor/etcd-monitor/api/etcd/v1alpha1"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
@@ -160,4 +160,4 @@ func setCondition(list *[]metav1.Condition, c metav1.Condition) {
 // status that contains a message longer than 32 KiB.
 const maxMessageBytes = 4 << 10
 
-var measurementPattern = regexp.MustCompile(`[0-9.]+ (ms|s|seconds|KiB|MiB|GiB|writes)\b`)
+var measurementPattern = lazyregexp.New(`[0-9.]+ (ms|s|seconds|KiB|MiB|GiB|writes)\b`)

@@ -4,7 +4,6 @@ import (
 	"maps"
 	"math/rand/v2"
 	"net/http"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +12,7 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
 )
@@ -32,7 +32,7 @@ func withRequestID(next http.Handler) http.Handler {
 	})
 }
 
-var isRequestID = regexp.MustCompile(`^[0-9A-Za-z._-]{1,64}$`).MatchString
+var isRequestID = lazyregexp.New(`^[0-9A-Za-z._-]{1,64}$`).MatchString
 
 // withCORS allows requests from pages of other origins, as configured (CORS).
 func withCORS(c config.CORS, next http.Handler) http.Handler {

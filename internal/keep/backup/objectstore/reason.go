@@ -8,10 +8,10 @@ import (
 	"io/fs"
 	"net/http"
 	"net/url"
-	"regexp"
 
 	"github.com/minio/minio-go/v7"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
@@ -34,9 +34,9 @@ var explanations = map[string]string{
 
 // objectLockedPattern matches the error code or message with which a store reports that an object is locked, for example
 // by a retention period. Stores do not share a common code for this.
-var objectLockedPattern = regexp.MustCompile(`(?i)object ?lock|\bWORM\b|retention|legal hold`)
+var objectLockedPattern = lazyregexp.New(`(?i)object ?lock|\bWORM\b|retention|legal hold`)
 
-var errorCodePattern = regexp.MustCompile(`^[A-Za-z]`)
+var errorCodePattern = lazyregexp.New(`^[A-Za-z]`)
 
 // explain wraps err with the action, the location and advice for the user. The result wraps fs.ErrNotExist if
 // the object does not exist, fs.ErrPermission if the access keys do not allow the action, and

@@ -1,11 +1,11 @@
 package page
 
 import (
-	"regexp"
 	"slices"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
@@ -48,7 +48,7 @@ func headlineOf(health check.Health, events []store.Event, now time.Time) headli
 
 // sentenceBreak matches the boundary between two sentences. It requires a capital letter to follow, because a
 // certificate's subject may contain "Inc. ".
-var sentenceBreak = regexp.MustCompile(`\. \p{Lu}`)
+var sentenceBreak = lazyregexp.New(`\. \p{Lu}`)
 
 // cutSentence splits a text after its first sentence.
 func cutSentence(text string) (first, rest string) {

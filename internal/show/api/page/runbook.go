@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"html/template"
 	"net/http"
-	"regexp"
 	"strings"
 
 	"github.com/yuin/goldmark"
@@ -15,6 +14,7 @@ import (
 	"github.com/yuin/goldmark/util"
 
 	"github.com/etcd-monitor/etcd-monitor/docs"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
 )
 
@@ -52,7 +52,7 @@ func runbookLink(to string) string {
 // paragraph that consists of an HTML anchor becomes an empty paragraph with the same ID.
 type formerAnchors struct{}
 
-var htmlAnchor = regexp.MustCompile(`^<a id="([\w-]+)"></a>$`)
+var htmlAnchor = lazyregexp.New(`^<a id="([\w-]+)"></a>$`)
 
 // Transform implements parser.ASTTransformer.
 func (formerAnchors) Transform(doc *ast.Document, reader text.Reader, _ parser.Context) {

@@ -3,9 +3,9 @@ package access
 import (
 	"cmp"
 	"net/url"
-	"regexp"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
@@ -15,8 +15,8 @@ const amazonS3 = "https://s3.amazonaws.com"
 
 var (
 	// otherPartitionRegion matches the regions of separate AWS partitions, which the global endpoints do not serve.
-	otherPartitionRegion = regexp.MustCompile(`^(cn-|us-gov-|us-iso|eu-iso|eusc-)`)
-	amazonHost           = regexp.MustCompile(`\.(amazonaws\.com(\.cn)?|api\.aws)$`)
+	otherPartitionRegion = lazyregexp.New(`^(cn-|us-gov-|us-iso|eu-iso|eusc-)`)
+	amazonHost           = lazyregexp.New(`\.(amazonaws\.com(\.cn)?|api\.aws)$`)
 )
 
 // store returns the connection settings, without Keys.

@@ -6,9 +6,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
 
@@ -116,10 +116,10 @@ func (f *file) section(names ...string) section {
 }
 
 var (
-	headerPattern     = regexp.MustCompile(`^\[([^\]]+)\]\s*([#;].*)?$`)
-	assignmentPattern = regexp.MustCompile(`^([[:print:]]+?)[\s\p{Zs}]*[=:](.*)$`)
-	commentPattern    = regexp.MustCompile(`\s[#;].*$`)
-	lineEnd           = regexp.MustCompile(`\r\n?|\n`)
+	headerPattern     = lazyregexp.New(`^\[([^\]]+)\]\s*([#;].*)?$`)
+	assignmentPattern = lazyregexp.New(`^([[:print:]]+?)[\s\p{Zs}]*[=:](.*)$`)
+	commentPattern    = lazyregexp.New(`\s[#;].*$`)
+	lineEnd           = lazyregexp.New(`\r\n?|\n`)
 )
 
 // parser reads the format of Python's configparser, as the AWS CLI does. Like the SDKs, it also

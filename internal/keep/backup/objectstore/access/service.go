@@ -8,13 +8,13 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"regexp"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-var regionName = regexp.MustCompile(`^[a-z0-9-]+$`)
+var regionName = lazyregexp.New(`^[a-z0-9-]+$`)
 
 // A service is the endpoint of a service that issues keys, such as STS. It is called through the AWS SDK.
 type service struct {

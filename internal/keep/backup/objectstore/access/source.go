@@ -6,13 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
@@ -181,7 +181,7 @@ func (s section) keys() (source, error) {
 
 // pasteArtefact matches the invisible characters and curly quotes that can slip in when a key is copied from a web
 // page or a chat.
-var pasteArtefact = regexp.MustCompile(`[\p{C}\p{Pi}\p{Pf}]`)
+var pasteArtefact = lazyregexp.New(`[\p{C}\p{Pi}\p{Pf}]`)
 
 // staticSource validates static keys and returns a source for them, or nil if id is unset.
 func staticSource(id, secret, token setting) (source, error) {
