@@ -20,3 +20,16 @@ func TestServiceMonitorFollowsTelemetryPath(t *testing.T) {
 		}
 	}
 }
+
+// The ServiceMonitor changes at once, but a running exporter keeps its path.
+func TestChangingTelemetryPathReplacesPods(t *testing.T) {
+	suite.Kubernetes(t)
+	seen := map[string]bool{}
+	for _, path := range []string{"/metrics", "/stats", "/other"} {
+		workload := string(template(t, "workload.yaml", ordersValues, "config.api.telemetry_path="+path))
+		if seen[workload] {
+			t.Errorf("a change to %s leaves the pods running", path)
+		}
+		seen[workload] = true
+	}
+}

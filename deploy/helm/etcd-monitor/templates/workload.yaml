@@ -78,6 +78,10 @@ spec:
       {{- with omit (.Values.config.prometheus | default dict) "custom_rules" "helper_alerts" "native_limits" }}
       {{- $annotations = merge (dict "checksum/prometheus" (toYaml . | sha256sum)) $annotations }}
       {{- end }}
+      {{- with (.Values.config.api).telemetry_path }}
+      {{- /* The ServiceMonitor follows the path at once, so the pods must too. */}}
+      {{- $annotations = merge (dict "checksum/telemetry-path" (sha256sum .)) $annotations }}
+      {{- end }}
       {{- with $annotations }}
       annotations:
         {{- toYaml . | nindent 8 }}
