@@ -159,6 +159,21 @@ func TestJudgeRoutes(t *testing.T) {
 	})
 }
 
+func TestAlertOfAnotherClusterDoesNotCountAsArrived(t *testing.T) {
+	arrives := func(cluster string) func(*facts) {
+		return func(f *facts) {
+			f.alertDelivery.value.firing = []sample{{Labels: labels{"alertname": "EtcdA", "cluster": "a"}}}
+			f.alertDelivery.value.received = []receivedAlert{{Labels: labels{"alertname": "EtcdA", "cluster": cluster, "replica": "2"}}}
+		}
+	}
+
+	judgeAll(t, []judgeCase{
+		{name: "the same cluster", change: arrives("a")},
+		{name: "another cluster", codes: "alerts_not_arriving", change: arrives("b")},
+		{name: "renamed on the way", change: inTurn(arrives("eu-a"), relabelled("{source_labels: [cluster], target_label: cluster, replacement: eu-$1}"))},
+	})
+}
+
 // These steps are written as Prometheus 2.42 reports them.
 func TestJudgeRelabellingWithEmptyStrings(t *testing.T) {
 	judgeAll(t, []judgeCase{

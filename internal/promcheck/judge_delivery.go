@@ -74,7 +74,7 @@ func (j *judgement) relabellingOfDestination() *promql.Relabelling {
 }
 
 // judgeAlertArrival reports alerts that are firing in Prometheus but have not reached Alertmanager. It compares
-// only alert names, because Prometheus replicas have different labels.
+// only the names of alerts and clusters, because Prometheus replicas have different labels.
 func (j *judgement) judgeAlertArrival() {
 	if j.alertDelivery.err != nil {
 		j.skipOptional(subjectAlertmanagers, "whether alerts arrive", j.alertDelivery.err)
@@ -84,12 +84,15 @@ func (j *judgement) judgeAlertArrival() {
 		return // The relabelling rules are unknown, and may be dropping alerts on purpose.
 	}
 
-	received := map[string]bool{}
-	for _, a := range j.alertDelivery.value.received {
-		received[a.Labels["alertname"]] = true
-	}
+	clusterLabel := j.site.Label()
 	for _, a := range j.alertDelivery.value.firing {
-		if sent, dropped := j.outgoingLabels(a.Labels.without(nameLabel, "alertstate")); !dropped && !received[sent["alertname"]] {
+		sent, dropped := j.outgoingLabels(a.Labels.without(nameLabel, "alertstate"))
+		arrived := slices.ContainsFunc(j.alertDelivery.value.received, func(got receivedAlert) bool {
+			sameCluster := a.Labels[clusterLabel] == "" || got.Labels[clusterLabel] == sent[clusterLabel]
+			return sameCluster && got.Labels["alertname"] == sent["alertname"]
+		})
+
+		if !dropped && !arrived {
 			j.addFinding(Finding{
 				Code: codeAlertsNotArriving, Severity: cluster.Critical,
 				Text:   "These alerts are firing in Prometheus but have not reached this Alertmanager.",
