@@ -36,3 +36,16 @@ func TestCAIsPreferredToMembersOwnCertificate(t *testing.T) {
 		}
 	}
 }
+
+func TestVersion1CertificateIsUsedOnlyIfNamedForClient(t *testing.T) {
+	selfIssued := &x509.Certificate{Version: 1}
+	for file, want := range map[string]bool{"client.crt": false, "admin-local.pem": false, "ca.crt": true, "client-ca.crt": true, "root.pem": true} {
+		if got := mayBeAuthority(selfIssued, filepath.Join("ca", "client", file)); got != want {
+			t.Errorf("%s: got %v", file, got)
+		}
+	}
+
+	if !mayBeAuthority(&x509.Certificate{Version: 3, IsCA: true}, "client.crt") {
+		t.Error("the file's name overrides what the certificate says")
+	}
+}

@@ -237,7 +237,7 @@ func (c *candidate) clientPair(certFile string, trusted []*x509.Certificate) (fa
 			p.key = stem + "-key.pem"
 		}
 
-		if name := filepath.Base(stem); strings.Contains(name, "client") || strings.HasPrefix(name, "admin") {
+		if isNamedForClient(cert) {
 			forClients = append(forClients, p)
 		} else {
 			others = append(others, p)
@@ -250,7 +250,7 @@ func (c *candidate) clientPair(certFile string, trusted []*x509.Certificate) (fa
 			p.cert, p.key = c.resolvePath(p.cert), c.resolvePath(p.key)
 		}
 		loaded, err := tls.X509KeyPair(c.read(p.cert), c.read(p.key))
-		if err != nil || isAuthority(loaded.Leaf) && p.cert != certFile { // A CA's key must not be used for routine connections.
+		if err != nil || mayBeAuthority(loaded.Leaf, p.cert) && p.cert != certFile { // A CA's key must not be used for routine connections.
 			continue
 		}
 
@@ -260,6 +260,19 @@ func (c *candidate) clientPair(certFile string, trusted []*x509.Certificate) (fa
 		fallback = cmp.Or(fallback, p)
 	}
 	return fallback, false
+}
+
+func isNamedForClient(file string) bool {
+	name := filepath.Base(file)
+	return strings.Contains(name, "client") || strings.HasPrefix(name, "admin")
+}
+
+// mayBeAuthority is like isAuthority, but consults the file's name for a self-signed version 1 certificate, which
+// cannot say whether it belongs to a CA or to a client.
+func mayBeAuthority(c *x509.Certificate, file string) bool {
+	words := strings.FieldsFunc(strings.ToLower(filepath.Base(file)), func(r rune) bool { return r < 'a' || r > 'z' })
+	ofClient := !c.IsCA && isNamedForClient(file) && !slices.Contains(words, "ca")
+	return isAuthority(c) && !ofClient
 }
 
 // pinnedFiles holds the files that were opened by pinFile, so that they stay open until the program exits.
