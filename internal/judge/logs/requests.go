@@ -47,6 +47,7 @@ type request struct {
 
 	sizeLost, stepsLost bool // the line was truncated before the size or the steps
 	failed              bool
+	deletesRange        bool
 
 	// Since etcd 3.7, all traces have the same message, so they are sampled like other frequent lines.
 	sampleable        bool
@@ -97,6 +98,7 @@ func (r *request) readApply(e *etcdlog.Entry) {
 	r.applyTime, r.bytes = r.took, writtenBytes(content)
 	r.isTxn = bytes.Contains(content, []byte(" txn:"))
 	r.op = writeOperation(content)
+	r.deletesRange = r.op == opDelete && bytes.Contains(content, []byte(" range_end:"))
 	if r.isTxn && r.op == opOther {
 		r.op, r.bytes = opRead, numberAfter(response, "size:")
 	}

@@ -19,6 +19,7 @@ func TestRequestsAreMeasuredWhole(t *testing.T) {
 			response: "responses:<range_response_count:1 range_response_count:5000> size:90000", want: "large_reads: read 90000 5001",
 		},
 		"a key that resembles a put": {took: "200ms", request: `header:{ID:1} delete_range:{key:"output:1"}`, want: "disk: delete 0 0"},
+		"an uncounted deletion":      {took: "200ms", request: `header:<ID:1> delete_range:<key:"a" range_end:"b" >`, want: "unknown: delete 0 0"},
 		"a lowered warning duration": {took: "2ms", request: `header:<ID:1> put:<key:"a" value_size:1 >`, want: "unknown: write 1 0"},
 	} {
 		fields := fmt.Sprintf(`,"took":%q,"request":%q,"response":%q`, c.took, c.request, c.response)

@@ -120,6 +120,7 @@ func (s *symptoms) addRequest(r *request, group string) {
 		s.bigWrites.addRequest(r, group)
 	case r.sizeLost:
 		s.truncated++
+	case r.deletesRange && r.lines&statsLine == 0: // Only that line counts the keys, so the request may have been large.
 	case r.steps.computing >= slowStepThreshold && r.keys < largeKeyCount:
 		s.cpuWaits.add(r.steps.computing)
 	case r.applyTime >= slowStepThreshold: // With a lowered --warning-apply-duration, etcd also logs fast writes.
