@@ -66,6 +66,7 @@ type reader struct {
 	inTrace  bool // the next lines may be a stack trace or etcd's usage text
 
 	serverPrograms []string // the names in syslog, other than etcd's, under which its lines have appeared
+	serverPID      []byte   // the process ID of the latest line under etcd's name
 
 	lastZonedTime   time.Time // last zoned time seen next to a syslog timestamp; used to infer syslog's zone and year
 	lastSyslogStamp []byte
@@ -173,9 +174,7 @@ func (r *reader) emit(at time.Time, zoned bool) lineKind {
 		r.counts.Exported++
 	}
 
-	if !r.entry.NoLevel {
-		r.rememberProgram()
-	}
+	r.rememberProgram()
 
 	r.entry.Time, r.entry.Source = at, r.wrapper.source
 	r.lastTime, r.inTrace = at, r.entry.Level == Fatal

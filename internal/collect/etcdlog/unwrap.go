@@ -13,6 +13,7 @@ import (
 // wrapper holds the metadata that log collectors have added to a line. Its timestamps are parsed only when needed.
 type wrapper struct {
 	source, program []byte
+	pid             []byte
 	isoTime         []byte
 	syslogTime      []byte
 	unixMicros      []byte // Unix time in microseconds
@@ -203,7 +204,7 @@ func (r *reader) cutHostAndProgram(line []byte) (text []byte, ok bool) {
 	}
 
 	r.wrapper.source = host
-	r.wrapper.program, _, _ = bytes.Cut(program[:len(program)-1], []byte("["))
+	r.wrapper.program, r.wrapper.pid, _ = bytes.Cut(bytes.TrimRight(program, "]:"), []byte("["))
 	return text, true
 }
 
@@ -233,6 +234,7 @@ func (r *reader) parseCollectorObject(object []byte, depth int) lineKind {
 
 	if text := e.Text("MESSAGE"); e.Raw("MESSAGE") != nil {
 		r.wrapper.source, r.wrapper.program = e.Text("_HOSTNAME"), e.Text("SYSLOG_IDENTIFIER")
+		r.wrapper.pid = e.Text("_PID")
 		r.wrapper.unixMicros = e.Text("__REALTIME_TIMESTAMP")
 		if text == nil { // Without --all, journalctl leaves out messages of more than 4096 bytes.
 			return tooLong

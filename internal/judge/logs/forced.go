@@ -22,6 +22,11 @@ type forcedStart struct {
 // trackForcedStart tracks a start with --force-new-cluster and its consequences. Until a member serves
 // clients, the membership changes that it logs are old ones being replayed.
 func (m *member) trackForcedStart(e *etcdlog.Entry) {
+	mayBeReplaying := !m.serving && m.startedAt.sequence > 0
+	if string(e.Message) == "added member" && !mayBeReplaying {
+		m.peerAddedAt = laterTime(m.peerAddedAt, e.Time)
+	}
+
 	switch f := m.forcedStart; {
 	case hasPrefix(e.Message, "forcing restart member", "forcing restart of member"):
 		if f == nil || f.memberAdded || !f.removedMembers {
@@ -34,6 +39,9 @@ func (m *member) trackForcedStart(e *etcdlog.Entry) {
 	case f == nil, f.memberAdded:
 	case beginsProcess(e):
 		f.removing = false
+	case e.Time.Before(f.at): // This line is from an older file.
+	case hasPrefix(e.Message, "ready to serve client requests") && m.peerAddedAt.After(e.Time): // A newer file was read first.
+		f.memberAdded, f.last = true, m.peerAddedAt
 	case string(e.Message) == "removed member" && f.removing && !m.serving:
 		f.removedMembers = true
 	case string(e.Message) == "added member" && m.serving:

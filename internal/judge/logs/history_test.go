@@ -2,6 +2,7 @@ package logs
 
 import (
 	"fmt"
+	"hash/crc32"
 	"slices"
 	"strings"
 	"testing"
@@ -22,7 +23,8 @@ func dies(second float64, err string) string {
 }
 
 func inJournal(second int, program, text string) string {
-	return fmt.Sprintf("2026-03-04T11:12:%02dZ h %s[1]: %s\n", second, program, strings.TrimSpace(text))
+	pid := crc32.ChecksumIEEE([]byte(program))
+	return fmt.Sprintf("2026-03-04T11:12:%02dZ h %s[%d]: %s\n", second, program, pid, strings.TrimSpace(text))
 }
 
 // describe returns the text and the figures of all findings.
@@ -115,6 +117,29 @@ func TestOrderOfRotatedLogsDoesNotMatter(t *testing.T) {
 	}
 }
 
+// With dates in their names, a shell lists the newest file first, and then the others from the oldest on.
+func TestOrderOfThreeRotatedLogsDoesNotMatter(t *testing.T) {
+	up, upgraded, quiet := comesUp(0, "3.5.21"), comesUp(100, "3.6.4"), identifies(9000)
+	forced := starts(100, "3.6.4") + line(100, "info", "forcing restart member", `,"local-member-id":"aa"`) +
+		line(100, "info", "removed member", "") + line(101, "info", "ready to serve client requests", "")
+	adds := func(second float64) string { return line(second, "info", "added member", `,"local-member-id":"aa"`) }
+
+	for name, c := range map[string]struct{ oldest, middle, newest, says string }{
+		"repaired":                   {oldest: up + dies(50, "input/output error"), middle: upgraded, newest: quiet, says: "since started"},
+		"grew before a forced start": {oldest: up + adds(50), middle: forced, newest: quiet, says: "which removed all"},
+		"grew after a forced start":  {oldest: up + adds(50), middle: forced, newest: adds(9000), says: "added since"},
+		"replayed an addition":       {oldest: up, middle: forced, newest: starts(9000, "3.6.4") + adds(9000), says: "which removed all"},
+	} {
+		logs := []string{c.oldest, c.middle, c.newest}
+		for _, order := range [][3]int{{0, 1, 2}, {0, 2, 1}, {1, 0, 2}, {1, 2, 0}, {2, 0, 1}, {2, 1, 0}} {
+			r := explain(t, logs[order[0]], logs[order[1]], logs[order[2]])
+			if !strings.Contains(describe(r), c.says) || r.Members[0].Version != "3.6.4" {
+				t.Errorf("%s, in the order %v: got %+v: %s", name, order, r.Members, describe(r))
+			}
+		}
+	}
+}
+
 func TestUnrelatedLinesAreNoFaultOfMember(t *testing.T) {
 	for _, other := range []string{
 		inJournal(5, "kubelet", "panic: runtime error"),
@@ -133,9 +158,20 @@ func TestUnrelatedLinesAreNoFaultOfMember(t *testing.T) {
 		}
 	}
 
-	for server, panics := range map[string]string{"k3s": "k3s", "etcd": "bash", "0123456789ab": "ba9876543210"} {
+	for server, panics := range map[string]string{"k3s": "k3s", "etcd": "bash", "etcd3": "ionice", "0123456789ab": "ba9876543210"} {
 		if r := explain(t, inJournal(0, server, identifies(0))+inJournal(5, panics, "panic: x")); kinds(r) != "crashed" {
 			t.Errorf("a panic of %s: got %q", panics, kinds(r))
+		}
+	}
+}
+
+func TestPanicUnderNameOfStartScriptIsFound(t *testing.T) {
+	for _, format := range []string{"2026-03-04T11:12:00Z h %s[%d]: %s\n", `{"SYSLOG_IDENTIFIER":%q,"_PID":"%d","MESSAGE":%q}` + "\n"} {
+		for pid, want := range map[int]string{7: "crashed", 8: ""} {
+			log := fmt.Sprintf(format, "etcd", 7, "ready to serve client requests") + fmt.Sprintf(format, "start.sh", pid, "panic: x")
+			if got := kinds(explain(t, log)); got != want {
+				t.Errorf("%sgot %q", log, got)
+			}
 		}
 	}
 }

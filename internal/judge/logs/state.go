@@ -50,9 +50,25 @@ func (ms *memberTracker) states() []processState {
 func (ms *memberTracker) keepLatest(before []processState) {
 	for i, state := range before {
 		if m := ms.all[i]; !m.lastAt.IsZero() && m.lastAt.Before(state.lastAt) {
-			m.processState = m.followedBy(state)
+			m.processState = state.withOlderFile(m.processState)
 		}
 	}
+}
+
+// withOlderFile returns s, completed by a file that ends earlier. That file may still have the latest start,
+// because s may have taken its own from an even older one.
+func (s processState) withOlderFile(file processState) processState {
+	merged := file.followedBy(s)
+	if file.startedAt.after(merged.startedAt) {
+		merged.startedAt, merged.version, merged.peerURLs = file.startedAt, file.version, file.peerURLs
+	}
+	if file.readyAt.after(merged.readyAt) {
+		merged.readyAt = file.readyAt
+	}
+	if file.fatalAt.after(merged.fatalAt) {
+		merged.fatalAt = file.fatalAt
+	}
+	return merged
 }
 
 // becomeReady records that the member began to serve clients. Some exports have the newest line first, so an
