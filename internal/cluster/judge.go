@@ -214,10 +214,17 @@ func (v *Verdict) computeLags() {
 // promptRaftIndex returns the highest raft index among the confirmed members that responded promptly, or 0.
 // A slow member's index may be seconds newer, so the others would seem to lack all writes of those seconds.
 func (v *Verdict) promptRaftIndex() (index uint64) {
+	var witnesses []*Member
 	for i := range v.Members {
 		if m := &v.Members[i]; respondedPromptly(m) && m.Read.Confirmed() {
 			index = max(index, m.Status.RaftIndex.Or(index))
+			witnesses = append(witnesses, m)
 		}
+	}
+
+	// A follower whose read had to wait may be far behind, so it cannot be its own measure.
+	if len(witnesses) == 1 && !IsTrue(witnesses[0].IsLeader) && witnesses[0].Read.Took >= time.Second {
+		return 0
 	}
 	return index
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
 // delaying returns a value for fake.Script.Before that delays Status and reads.
@@ -71,4 +72,20 @@ func TestShortRoundsStopAskingAFrozenMemberForTheList(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The follower's read succeeds only once it has caught up, so it does not vouch for the earlier Status.
+func TestFollowerLagsEvenIfOnlyItsStatusIsPrompt(t *testing.T) {
+	simulated.Run(t, func(t *testing.T) {
+		at := func(index uint64) func(*pb.StatusResponse) {
+			return func(r *pb.StatusResponse) { r.RaftIndex, r.RaftAppliedIndex = index, index }
+		}
+		f := fake.New(t, 3)
+		scriptAll(f, fake.Script{Status: at(4000), Before: delaying(1200*ms, 0)})
+		f.Server(2).SetScript(fake.Script{Status: at(1000), Before: delaying(0, 4*time.Second)})
+
+		if got := judge(t, newObserver(t, f.Endpoints())).Members[2].Lag; got != cluster.Known[uint64](3000) {
+			t.Errorf("the lag is %v, want 3000", got)
+		}
+	})
 }
