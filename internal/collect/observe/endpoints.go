@@ -91,9 +91,12 @@ func (o *Observer) SetEndpoints(urls []string) error {
 
 	o.secure.Store(!slices.ContainsFunc(urls, func(u string) bool { return !etcd.Secure(u) }))
 	o.allowLoopback.Store(slices.ContainsFunc(urls, etcd.Loopback))
+
+	// All-new endpoints may lead to another cluster, beside which the old members would look like a split brain.
+	keepsAnEndpoint := len(added) < len(urls)
 	for _, e := range o.endpoints {
 		switch {
-		case e.Advertised:
+		case e.Advertised && keepsAnEndpoint:
 			next = append(next, e)
 		case !slices.Contains(next, e):
 			o.retire(e)

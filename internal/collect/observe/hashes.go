@@ -60,7 +60,12 @@ func (o *Observer) Hashes(ctx context.Context, v cluster.Verdict) ([]cluster.Has
 		errs   []error
 	)
 	failed := map[requestKey]cluster.Failure{}
-	defer o.failures.replace(cluster.SubjectHash, failed)
+	defer func() {
+		if !errors.Is(ctx.Err(), context.Canceled) { // A reload is no fault of the members.
+			o.failures.replace(cluster.SubjectHash, failed)
+		}
+	}()
+
 	for _, t := range o.endpointsWithLeaderLast(v.Leader.Leader) {
 		if label[t.Member] == "" {
 			continue

@@ -2,10 +2,12 @@ package observe
 
 import (
 	"context"
+	"errors"
 	"sync/atomic"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
@@ -17,16 +19,28 @@ type writeProber struct {
 	observer *Observer
 	key      string
 	lease    atomic.Int64
-	// renewed is when the current lease was granted, on the monotonic clock. It is nil before the
-	// first grant.
+	// renewed is when the current lease was granted, on the monotonic clock. It is nil if there
+	// is none.
 	renewed atomic.Pointer[time.Time]
 }
 
 const leaseTTL = 60 * time.Second
 
-// put sends a write probe and returns its latency. A lease grant is also a write and may be the
-// request that hits a stall, so put returns the slower of the grant and the Put.
+// put sends a write probe and returns its latency. It replaces a lease that was revoked or lost in a restore.
 func (w *writeProber) put(ctx context.Context, e *endpoint) (time.Duration, error) {
+	first, err := w.putOnce(ctx, e)
+	if !errors.Is(err, rpctypes.ErrLeaseNotFound) {
+		return first, err
+	}
+
+	w.renewed.Store(nil)
+	second, err := w.putOnce(ctx, e)
+	return max(first, second), err
+}
+
+// putOnce writes the key. A lease grant is also a write and may be the request that hits a stall,
+// so putOnce returns the latency of the slower of the two.
+func (w *writeProber) putOnce(ctx context.Context, e *endpoint) (time.Duration, error) {
 	start := time.Now()
 	if err := w.renew(ctx, e); err != nil {
 		return time.Since(start), err
