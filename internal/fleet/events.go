@@ -201,10 +201,11 @@ func (t transition) unreachableEvent() event {
 }
 
 func (t transition) clusterEvents() []event {
-	switch v := t.after; {
-	case v.Up && !t.before.Up:
+	wasUp := t.lastState.up.Or(t.before.Up)
+	switch up := isResponding(&t.after).Or(wasUp); {
+	case up && !wasUp:
 		return []event{newEvent(store.ClusterReachable, "", "The cluster is responding again")}
-	case !v.Up && t.before.Up:
+	case !up && wasUp:
 		return []event{t.unreachableEvent()}
 	}
 	return nil

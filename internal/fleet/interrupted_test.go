@@ -11,6 +11,8 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
@@ -85,4 +87,25 @@ func TestTokenFromBeforeARestoreIsNoOutage(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A pause of this process shortens the wait in the same way as an impatient caller.
+func TestClusterIsUnreachableOnlyAfterAFairWait(t *testing.T) {
+	t.Parallel()
+	simulated.Run(t, func(t *testing.T) {
+		s := newScheduleRig(t, 1, false)
+		s.monitors[0].record(observe.Round{Verdict: cluster.Verdict{Start: time.Now(), QuorumUnknown: cluster.UnknownDeadlineTooShort}})
+		time.Sleep(time.Minute)
+		s.wantEvents(store.ClusterUnreachable, "")
+		s.wantEvents(store.ClusterReachable, "")
+
+		s.members.Server(0).Freeze()
+		for range 10 {
+			ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
+			s.Views(ctx)
+			cancel()
+			time.Sleep(time.Second)
+		}
+		s.wantEvents(store.ClusterUnreachable, "map[endpoints:1]")
+	})
 }

@@ -14,6 +14,7 @@ import (
 // determine these. This prevents duplicate events: a member that goes from down to unknown and back to down
 // is reported once. A lastState is immutable, and its zero value is empty.
 type lastState struct {
+	up      cluster.Opt[bool] // whether any endpoint responded
 	split   cluster.SplitBrain
 	alarms  map[cluster.Alarm]string // raised alarms, with the label of the member
 	members map[cluster.ID]memberState
@@ -29,6 +30,7 @@ type memberState struct {
 
 // next returns the state after one more round.
 func (s lastState) next(v cluster.Verdict) lastState {
+	s.up = lastKnown(s.up, isResponding(&v))
 	s.split.ClusterID = lastKnown(s.split.ClusterID, v.SplitBrain.ClusterID)
 	s.split.Leaders = lastKnown(s.split.Leaders, v.SplitBrain.Leaders)
 	if alarms, reported := alarmsOf(v); reported {
@@ -59,6 +61,15 @@ func (s lastState) next(v cluster.Verdict) lastState {
 	}
 	s.members = members
 	return s
+}
+
+// isResponding reports whether any endpoint responded. That is unknown if a short deadline or a pause of this
+// process left them too little time.
+func isResponding(v *cluster.Verdict) cluster.Opt[bool] {
+	if !v.Up && v.QuorumUnknown == cluster.UnknownDeadlineTooShort {
+		return cluster.Opt[bool]{}
+	}
+	return cluster.Known(v.Up)
 }
 
 func lastKnown[T any](before, current cluster.Opt[T]) cluster.Opt[T] {

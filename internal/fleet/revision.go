@@ -34,6 +34,8 @@ type storedMark struct {
 	// loaded is true once the stored high-water mark has been read. Nothing is saved until then, to
 	// avoid overwriting it.
 	loaded atomic.Bool
+	// foreign is true if the stored mark may belong to another cluster. See inheritMark.
+	foreign bool
 
 	mu      sync.Mutex // guards the fields below
 	saved   cluster.RevisionMark
@@ -67,7 +69,7 @@ func (m *monitor) awaitMark(ctx context.Context) {
 // loadMark loads the stored revision high-water mark, if there is one. It returns false if the
 // archive could not be read.
 func (m *monitor) loadMark(ctx context.Context) bool {
-	if m.opts.Archive == nil || m.opts.Records == nil {
+	if m.opts.Archive == nil || m.opts.Records == nil || m.mark.foreign {
 		m.mark.loaded.Store(true)
 		return true
 	}
@@ -122,7 +124,11 @@ func (m *monitor) inheritMark(old *monitor) {
 	shared := func(e string) bool { return slices.Contains(before.Endpoints, e) }
 	if slices.Equal(before.Endpoints, current.Endpoints) || slices.ContainsFunc(current.Endpoints, shared) {
 		m.observer.Resume(old.observer.Mark())
+		return
 	}
+
+	// The same goes for the stored mark, unless the endpoints are discovered and so cannot be compared.
+	m.mark.foreign = len(before.Endpoints) > 0 && len(current.Endpoints) > 0
 }
 
 // persistMark saves the revision high-water mark if it has changed or was last saved more than

@@ -264,6 +264,22 @@ func TestStoredRevisionMarkIsReadBeforeOverwrite(t *testing.T) {
 	})
 }
 
+func TestStoredRevisionMarkDoesNotFollowAReloadToOtherEndpoints(t *testing.T) {
+	simulated.Run(t, func(t *testing.T) {
+		mark, err := store.MarkRecord("test", time.Now(), cluster.RevisionMark{Cluster: fake.ClusterID, Revision: 500})
+		etcdtest.OK(t, err)
+		archive := &lateArchive{mark: mark}
+		archive.open.Store(true)
+		m := newRevisionRig(t, Options{Archive: archive, Records: archive}, fake.New(t, 3).Endpoints(), config.Auth{})
+
+		clusters := m.Configs()
+		clusters[0].Endpoints = fake.New(t, 3).Endpoints()
+		etcdtest.OK(t, m.Apply(Settings{Clusters: clusters, Schedule: m.schedule}))
+		m.readsAll(3)
+		m.found("with other endpoints")
+	})
+}
+
 func TestRevisionCheckIgnoresHarmlessFaults(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
