@@ -126,3 +126,17 @@ func TestChartKeepsExportersMetadataFromBackupJob(t *testing.T) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
+
+// An init container does not keep the job from ending, and may provide its credentials.
+func TestChartLetsBackupJobHaveInjectedInitContainers(t *testing.T) {
+	suite.Kubernetes(t)
+	made := objects(t, template(t, "backup.yaml", "preset=kubeadm,backup.enabled=true",
+		`--set-json=podLabels={"sidecar.istio.io/inject": "true"}`,
+		`--set-json=podAnnotations={"sidecar.istio.io/nativeSidecar": "true",
+		"vault.hashicorp.com/agent-inject": "true", "vault.hashicorp.com/agent-pre-populate-only": "true"}`))
+
+	got := in[object](t, made["CronJob"], "spec", "jobTemplate", "spec", "template", "metadata")
+	if len(in[object](t, got, "labels")) != 1 || len(in[object](t, got, "annotations")) != 3 {
+		t.Errorf("a key is missing from %v", got)
+	}
+}

@@ -144,7 +144,7 @@ resources:
   requests: {cpu: 20m, memory: 64Mi}
   limits: {memory: 256Mi}
 # These three also apply to the pods of the backup job, except for prometheus.io/*,
-# AppArmor profiles, and the usual keys that inject a sidecar.
+# AppArmor profiles, and the usual keys that inject a sidecar (unless it is an init container).
 priorityClassName: ""
 podAnnotations: {}
 podLabels: {}

@@ -220,14 +220,22 @@ fsGroup: {{ $user }}
 {{/*
 Returns those of the given pod labels or annotations that suit a job, as JSON. With the others, the Service or Prometheus
 would take the job for an exporter, Kubernetes would reject a profile for a missing container, or a sidecar would keep
-the job from ending.
+the job from ending. A sidecar stays if an annotation makes it an init container, because the job may need its secrets
+or its mesh. Takes a list of the labels or annotations, and the annotations.
 */}}
 {{- define "etcd-monitor.forJobs" -}}
 {{- $kept := dict }}
-{{- range $key, $value := . }}
+{{- $annotations := last . | default dict }}
+{{- $initSwitches := dict
+  "vault.hashicorp.com/agent-inject" "vault.hashicorp.com/agent-pre-populate-only"
+  "sidecar.istio.io/inject" "sidecar.istio.io/nativeSidecar"
+  "istio.io/rev" "sidecar.istio.io/nativeSidecar"
+  "linkerd.io/inject" "config.alpha.linkerd.io/proxy-enable-native-sidecar" }}
+{{- range $key, $value := first . }}
 {{- $aboutExporter := regexMatch `^(app\.kubernetes\.io/name$|prometheus\.io/|container\.apparmor\.)` $key }}
 {{- $addsSidecar := and (regexMatch `(inject|injection|^istio\.io/rev)$` $key) (not (has $value (list "false" "disabled"))) }}
-{{- if not (or $aboutExporter $addsSidecar) }}{{ $_ := set $kept $key $value }}{{ end }}
+{{- $asInitContainer := get $annotations (get $initSwitches $key) | toString | eq "true" }}
+{{- if or $asInitContainer (not (or $aboutExporter $addsSidecar)) }}{{ $_ := set $kept $key $value }}{{ end }}
 {{- end }}
 {{- toJson $kept }}
 {{- end }}

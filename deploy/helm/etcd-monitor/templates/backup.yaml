@@ -32,8 +32,8 @@ spec:
           - action: FailJob
             onExitCodes: {operator: In, values: [3]}
       template:
-        {{- $labels := include "etcd-monitor.forJobs" .Values.podLabels | fromJson }}
-        {{- $annotations := include "etcd-monitor.forJobs" .Values.podAnnotations | fromJson }}
+        {{- $labels := include "etcd-monitor.forJobs" (list .Values.podLabels .Values.podAnnotations) | fromJson }}
+        {{- $annotations := include "etcd-monitor.forJobs" (list .Values.podAnnotations .Values.podAnnotations) | fromJson }}
         {{- if or $labels $annotations }}
         metadata:
           labels: {{ toJson $labels }}
