@@ -29,6 +29,9 @@ type Record struct {
 	// Tail is the last 32 bytes of the file in hexadecimal. In a snapshot, these bytes are its hash, so a
 	// file with a different tail is not the file that this record describes. Tail is empty in old records.
 	Tail string `json:"tail,omitempty"`
+	// Head is a hash of the start of the file and of the database in it. It is set for tar archives and copied
+	// databases, whose size and tail are often the same every night. Head is empty in old records.
+	Head string `json:"head,omitempty"`
 	// Revision is the last revision in the backup. If there was no test restore, it is the revision that the
 	// cluster confirmed before the backup was taken. Zero means unknown.
 	Revision int64 `json:"revision,omitempty"`
@@ -42,13 +45,12 @@ type Record struct {
 	// Doubt is the reason, if any, to suspect that the member held wrong data when the backup was taken. A
 	// test restore cannot detect that.
 	Doubt string `json:"doubt,omitempty"`
-	// Damage is the reason why the file cannot be restored, unless it has passed a test since. DamagedSize and
-	// DamagedTail identify the file as it was then, which may not be as the rest of the record describes it.
+	// Damage is the reason why the file cannot be restored, unless it has passed a test since. The next three
+	// fields identify the file as it was then, which may not be as the rest of the record describes it.
 	Damage      string `json:"damage,omitempty"`
 	DamagedSize int64  `json:"damaged_size_bytes,omitempty"`
 	DamagedTail string `json:"damaged_tail,omitempty"`
-	// DamagedTime is the modification time that the file had then, or zero if it is unknown.
-	DamagedTime time.Time `json:"damaged_modified_at,omitzero"`
+	DamagedHead string `json:"damaged_head,omitempty"`
 	// ClockStepped is true if an earlier backup had a later time, so TakenAt does not give their order.
 	ClockStepped bool `json:"clock_stepped,omitempty"`
 	// Members lists the cluster's members at the time of the backup, so that a lost cluster can be restored.

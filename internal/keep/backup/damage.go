@@ -3,8 +3,6 @@ package backup
 import (
 	"context"
 	"errors"
-	"strings"
-	"time"
 
 	"github.com/klauspost/compress/zstd"
 )
@@ -21,29 +19,25 @@ func MarkDamaged(ctx context.Context, r *Record, file string, reason error) erro
 		return err
 	}
 
-	r.Damage, r.DamagedSize, r.DamagedTail = reason.Error(), f.Size, tail
-	r.DamagedTime = f.Time.UTC()
+	head := ""
+	if IsBlankTail(tail) {
+		head, _ = readHead(ctx, at, f) // The damage may be that the file is unreadable, which must still be recorded.
+	}
+
+	r.Damage, r.DamagedSize = reason.Error(), f.Size
+	r.DamagedHead, r.DamagedTail = head, tail
 	return nil
 }
 
 // ClearDamage undoes [MarkDamaged].
 func ClearDamage(r *Record) {
-	r.Damage, r.DamagedSize, r.DamagedTail = "", 0, ""
-	r.DamagedTime = time.Time{}
+	r.Damage, r.DamagedSize = "", 0
+	r.DamagedHead, r.DamagedTail = "", ""
 }
 
-// timePrecision allows for object stores, which report fractions of a second only in their listings.
-const timePrecision = time.Second
-
-// damageAppliesTo reports whether this very file was found to be damaged. An empty tail means unknown.
-func (r Record) damageAppliesTo(file File, tail string) bool {
-	// Tar archives and copied databases end with zeros, so only the time distinguishes one from the next.
-	blankTail := strings.Trim(r.DamagedTail, "0") == ""
-	rewritten := !r.DamagedTime.IsZero() && file.Time.After(r.DamagedTime.Add(timePrecision))
-	if blankTail && rewritten {
-		return false
-	}
-	return r.Damage != "" && r.DamagedSize == file.Size && (tail == "" || r.DamagedTail == tail)
+// damageAppliesTo reports whether this very file was found to be damaged.
+func (r Record) damageAppliesTo(file File, ends fileEnds) bool {
+	return r.Damage != "" && r.DamagedSize == file.Size && ends.mayEqual(fileEnds{head: r.DamagedHead, tail: r.DamagedTail})
 }
 
 // ExceedsLimit reports whether a file could not be read because it unpacks to more than we allow.

@@ -1,37 +1,46 @@
 package backup
 
 import (
+	"bytes"
 	"errors"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 )
 
 // Tar archives and copied databases end with zeros, and often have the same size every night.
-func TestDamageDoesNotPassToTheNextFileOfThatName(t *testing.T) {
-	for filler, identifies := range map[string]bool{"\x00": false, "x": true} {
-		file := filepath.Join(t.TempDir(), "nightly")
-		if err := os.WriteFile(file, []byte(strings.Repeat(filler, 512)), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		var r Record
-		if err := MarkDamaged(t.Context(), &r, file, errors.New("wrong hash")); err != nil {
-			t.Fatal(err)
-		}
-		at, name := Of(file)
-		f, err := at.Stat(t.Context(), name)
-		if err != nil {
+func TestDamageFollowsContentNotTime(t *testing.T) {
+	dir := t.TempDir()
+	file := filepath.Join(dir, "nightly.tar")
+	second := database(t, true, "key", "meta")
+	first := bytes.Clone(second)
+	first[5000]++
+	padding := bytes.Repeat([]byte("x"), 1<<18)
+	pack := func(db []byte) map[string][]byte {
+		return map[string][]byte{"nightly.tar": tarred("unchanged", padding, "snapshot.db", db)}
+	}
+
+	writeFiles(t, dir, pack(first))
+	var r Record
+	if err := MarkDamaged(t.Context(), &r, file, errors.New("wrong hash")); err != nil {
+		t.Fatal(err)
+	}
+	if err := WriteRecord(t.Context(), At(dir), "nightly.tar", r); err != nil {
+		t.Fatal(err)
+	}
+
+	for usable, db := range [][]byte{first, second} {
+		writeFiles(t, dir, pack(db))
+		if err := os.Chtimes(file, time.Time{}, time.Now().Add(time.Minute)); err != nil {
 			t.Fatal(err)
 		}
 
-		if !r.damageAppliesTo(f, r.DamagedTail) {
-			t.Errorf("%q: the tested file is not damaged", filler)
+		if s, err := new(Finder).Scan(t.Context(), At(dir), Owner{}); err != nil || s.Count != usable {
+			t.Errorf("%d backups count, want %d: %v", s.Count, usable, err)
 		}
-		f.Time = f.Time.Add(time.Hour)
-		if damaged := r.damageAppliesTo(f, r.DamagedTail); damaged != identifies {
-			t.Errorf("%q: a later file is damaged: %t", filler, damaged)
+		if r, err := DescribeCurrent(t.Context(), file); err != nil || (r.Damage == "") != (usable == 1) {
+			t.Errorf("%d usable, but the damage is %q: %v", usable, r.Damage, err)
 		}
 	}
 }

@@ -61,6 +61,7 @@ func (d Directory) inheritRecords(ctx context.Context, findings []scanResult) {
 			}
 			if f.contentSHA256 == r.SHA256 {
 				r.Size, r.SHA256, r.Tail, r.Replaces = f.file.Size, "", "", nil // these fields describe the original file
+				r.Head = ""
 				f.record, f.recordErr = r, nil
 				break
 			}

@@ -22,11 +22,8 @@ func ReadRecord(ctx context.Context, backend Backend, file File) (Record, error)
 		return r, err
 	}
 
-	tail := ""
-	if r.needsTail() {
-		tail, _ = readTail(ctx, backend, file) // if the file is unreadable, only sizes are compared
-	}
-	return r.recordFor(file, tail)
+	ends, _ := r.readEnds(ctx, backend, file) // if the file is unreadable, only sizes are compared
+	return r.recordFor(file, ends)
 }
 
 // RecordPath returns the path of a backup's record, for use in messages.
@@ -249,16 +246,16 @@ func writeAt(ctx context.Context, l location, r Record, foreign string) error {
 	return os.Chtimes(l.String(), time.Time{}, taken)
 }
 
-// recordFor returns the record that matches the file's size and tail: either r or the record that r was
-// about to replace. An empty tail means unknown.
-func (r Record) recordFor(file File, tail string) (Record, error) {
+// recordFor returns the record that matches the file's size and ends: either r or the record that r was
+// about to replace.
+func (r Record) recordFor(file File, ends fileEnds) (Record, error) {
 	for c := &r; c != nil; c = c.Replaces {
 		found := *c
 		found.Replaces = nil
-		if c.damageAppliesTo(file, tail) {
+		if c.damageAppliesTo(file, ends) {
 			return found, nil
 		}
-		if c.Size == file.Size && (c.Tail == "" || tail == "" || c.Tail == tail) {
+		if c.Size == file.Size && ends.mayEqual(fileEnds{head: c.Head, tail: c.Tail}) {
 			ClearDamage(&found)
 			return found, nil
 		}

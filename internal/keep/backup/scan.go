@@ -62,8 +62,8 @@ type cacheEntry struct {
 	file      File
 	firstSeen time.Time // when the file was first listed
 	lastRead  time.Time // when it was last read
-	tailOnly  bool      // only the tail was read, for comparison with the record
-	tail      string    // see [Record]; "" if it is unknown
+	tailOnly  bool      // only the ends were read, for comparison with the record
+	ends      fileEnds
 
 	unpacked      bool   // the whole file was unpacked; see inheritRecords
 	contentSHA256 string // SHA-256 of the database in it; "" if unknown
@@ -186,7 +186,7 @@ func (f *Finder) examine(ctx context.Context, backend Backend, file File, record
 		if err != nil {
 			return scanResult{}, err
 		}
-		if r, err := r.recordFor(file, j.tail); err == nil && (!r.TakenAt.IsZero() || r.Damage != "") {
+		if r, err := r.recordFor(file, j.ends); err == nil && (!r.TakenAt.IsZero() || r.Damage != "") {
 			return scanResult{cacheEntry: j, record: r.withCorrectedTime(file, time.Now())}, nil
 		}
 	}
@@ -227,19 +227,17 @@ func (f *Finder) cached(backend Backend, file File, recorded bool) (j cacheEntry
 	return j, false
 }
 
-// entryWithTail returns the cache entry for a file that has a record, reading the file's tail unless it is cached.
+// entryWithTail returns the cache entry for a file that has a record, reading the file's ends unless they are cached.
 func (f *Finder) entryWithTail(ctx context.Context, backend Backend, file File, r Record) (cacheEntry, error) {
 	j, valid := f.cached(backend, file, true)
-	if valid && (j.tail != "" || j.readErrorNote.Reason != "") {
+	endsKnown := j.ends.tail != "" && (j.ends.head != "" || !r.needsHead(j.ends.tail))
+	if valid && (endsKnown || j.readErrorNote.Reason != "") {
 		return j, nil
 	}
 
-	j.verdict, j.tail = verdict{}, ""
-	if !r.needsTail() {
-		return j, nil
-	}
+	j.verdict = verdict{}
 	var err error
-	j.tail, err = readTail(ctx, backend, file)
+	j.ends, err = r.readEnds(ctx, backend, file)
 	if backendDown(ctx, err) {
 		return cacheEntry{}, err
 	}

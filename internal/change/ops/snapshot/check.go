@@ -61,7 +61,8 @@ func check(ctx context.Context, r *backup.Record, file, work string, minFree int
 			file, backup.RecordPath(ctx, at, name))
 	}
 
-	r.SHA256, r.Size, r.Tail, r.Copied = c.SHA256, c.Size, c.tail, c.Copied
+	r.SHA256, r.Size, r.Copied = c.SHA256, c.Size, c.Copied
+	r.Head, r.Tail = c.head, c.tail
 	database, done, err := c.unpack(file, work, minFree)
 	if err != nil {
 		return err

@@ -24,6 +24,7 @@ type Contents struct {
 	// file has no hash, so damage may go unnoticed.
 	Copied bool
 
+	head           string // see [backup.Record]
 	tail           string // the last 32 bytes of the file, in hexadecimal
 	unpackedSize   int64  // size of the database with its hash
 	unpackedSHA256 string
@@ -122,6 +123,10 @@ func read(file string, w io.Writer) (Contents, error) {
 	c.unpackedSize = d.size
 	if err == nil {
 		c.tail, err = backup.Tail(f, c.Size)
+	}
+	endsWithoutHash := backup.IsBlankTail(c.tail) || c.Copied && len(c.Packing) == 0
+	if err == nil && endsWithoutHash {
+		c.head, err = backup.Head(f, c.Size)
 	}
 	return c, err
 }
