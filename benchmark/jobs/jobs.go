@@ -83,6 +83,7 @@ type Runner struct {
 	events   *store.Events
 	clusters func() []config.Cluster // returns the currently configured clusters
 	run      func(context.Context, benchmark.Config) (benchmark.Report, error)
+	runTimes runTimes // used only by the goroutine that calls Keep
 
 	baseCtx context.Context // parent context of all runs
 	cancel  context.CancelFunc
@@ -107,7 +108,7 @@ type job struct {
 // New returns a Runner. The clusters function must return the currently configured clusters. The events
 // argument may be nil.
 func New(log *slog.Logger, events *store.Events, clusters func() []config.Cluster) *Runner {
-	b := &Runner{log: log, events: events, clusters: clusters, run: benchmark.Run, intervalChanged: make(chan struct{})}
+	b := &Runner{log: log, events: events, clusters: clusters, run: benchmark.Run, runTimes: runTimes{}, intervalChanged: make(chan struct{})}
 	b.baseCtx, b.cancel = context.WithCancel(context.Background())
 	return b
 }
@@ -153,7 +154,10 @@ func (b *Runner) Keep(ctx context.Context) {
 // runPass benchmarks the clusters in turn. A pass can outlast a reload, so the plan and the cluster are looked
 // up again before each run.
 func (b *Runner) runPass(ctx context.Context) {
-	for _, listed := range b.clusters() {
+	clusters := b.clusters()
+	b.runTimes = b.runTimes.of(clusters)
+
+	for _, listed := range clusters {
 		plan, _ := b.currentPlan()
 		c, configured := b.cluster(listed.Name)
 		if configured && plan.Interval > 0 && ctx.Err() == nil {
@@ -191,20 +195,21 @@ func (b *Runner) runScheduled(ctx context.Context, plan Plan, c config.Cluster) 
 		return
 	}
 	<-r.ended
+	finishedRun := b.snapshot(r)
+	b.runTimes[c.Name] = time.Since(finishedRun.Started)
 	if plan.Gateway.URL == "" {
 		return
 	}
 
 	// If the run produced no report, push an empty one that carries the outcome.
 	var report benchmark.Report
-	finishedRun := b.snapshot(r)
 	if finishedRun.Report != nil {
 		report = *finishedRun.Report
 	}
 	report.Cluster, report.Type = c.Name, cfg.Type
 	report.Outcome = finishedRun.Outcome
 	g := plan.Gateway
-	g.Interval = plan.Interval
+	g.Interval = b.runTimes.period(c.Name, plan)
 	// Take the labels from c, because a reload may have removed the cluster from the configuration.
 	g.Naming = g.Naming.For(c)
 	if err := g.Push(context.WithoutCancel(ctx), report, finishedRun.Outcome.Successful()); err != nil {
