@@ -73,7 +73,7 @@ func Compare(before, after Report, allowed float64) (Comparison, error) {
 
 	x, y := before.Latency, after.Latency
 	rows := []FigureChange{
-		p.judge(throughputFigure, &before.Throughput, &after.Throughput),
+		p.judge(throughputFigure, new(before.correctedThroughput()), new(after.correctedThroughput())),
 		p.judge(medianFigure, x.P50, y.P50),
 		newFigureChange("p95", x.P95, y.P95),
 		p.judge(p99Figure, x.P99, y.P99),
@@ -105,6 +105,14 @@ func (c Comparison) Regressed() bool {
 func (c Comparison) Inconclusive() bool {
 	undecided := c.unreliable || slices.ContainsFunc(c.rows, func(f FigureChange) bool { return f.undecided })
 	return undecided && !c.Regressed()
+}
+
+// correctedThroughput allows for reports up to version 1.5.0, in which a paced run could exceed its own rate.
+func (r Report) correctedThroughput() float64 {
+	if s := r.Schedule; s != nil && s.Achieved > s.Offered {
+		return r.Throughput * s.Offered / s.Achieved
+	}
+	return r.Throughput
 }
 
 func endedByFailure(r Report) bool { return r.Stopped != "" && !r.Interrupted }

@@ -415,16 +415,19 @@ func (r *run) report(result phaseResult) Report {
 	rep.Operations = Operations{
 		Succeeded: t.succeeded, Unfinished: max(0, result.started-result.ended), NeverSent: result.neverSent,
 	}
-	rep.Throughput = perSecond(t.succeeded, rep.Duration)
 	rep.addErrors(t.kinds, t.failures)
 
+	seconds := rep.Duration
 	if c.Rate > 0 {
-		rep.Schedule = &Schedule{Offered: c.Rate, Achieved: perSecond(result.ended, rep.Duration), Slip: t.startDelay.distribution(false)}
+		// The run ends with the last response, which may come before that operation's share of the schedule is over.
+		seconds = max(seconds, float64(result.ended)/c.Rate)
+		rep.Schedule = &Schedule{Offered: c.Rate, Achieved: perSecond(result.ended, seconds), Slip: t.startDelay.distribution(false)}
 		rep.Service = new(t.service.distribution(false))
 	}
 
-	rep.addKinds(t.kinds, t.byKind)
-	rep.addEndpoints(t.byEndpoint, t.failedByEndpoint, r.observer)
+	rep.Throughput = perSecond(t.succeeded, seconds)
+	rep.addKinds(t.kinds, t.byKind, seconds)
+	rep.addEndpoints(t.byEndpoint, t.failedByEndpoint, r.observer, seconds)
 
 	switch w := r.work.(type) {
 	case *cas:
@@ -456,11 +459,11 @@ func (r *Report) addErrors(kinds []kind, failures map[failureKey]*failureCount) 
 	})
 }
 
-func (r *Report) addKinds(kinds []kind, samples []*histogram) {
+func (r *Report) addKinds(kinds []kind, samples []*histogram, seconds float64) {
 	for i, k := range kinds {
 		kr := KindReport{
 			Name: k.name, Read: k.read, Aside: k.derived, Succeeded: samples[i].count(),
-			Throughput: perSecond(samples[i].count(), r.Duration), Latency: samples[i].distribution(false),
+			Throughput: perSecond(samples[i].count(), seconds), Latency: samples[i].distribution(false),
 		}
 		for _, e := range r.Errors {
 			if e.Kind == k.name {
@@ -471,12 +474,12 @@ func (r *Report) addKinds(kinds []kind, samples []*histogram) {
 	}
 }
 
-func (r *Report) addEndpoints(samples map[string]*histogram, failed map[string]int64, o *observer) {
+func (r *Report) addEndpoints(samples map[string]*histogram, failed map[string]int64, o *observer, seconds float64) {
 	leaders := o.endpoints(LeaderOnly)
 	for endpoint, sample := range samples {
 		r.Endpoints = append(r.Endpoints, EndpointReport{
 			Endpoint: endpoint, Leader: slices.Contains(leaders, endpoint), Succeeded: sample.count(), Failed: failed[endpoint],
-			Throughput: perSecond(sample.count(), r.Duration), Latency: sample.distribution(false),
+			Throughput: perSecond(sample.count(), seconds), Latency: sample.distribution(false),
 		})
 	}
 	slices.SortFunc(r.Endpoints, func(a, b EndpointReport) int { return cmp.Compare(a.Endpoint, b.Endpoint) })

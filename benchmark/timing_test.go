@@ -280,3 +280,26 @@ func TestCleanupTimesOutAndReportsLeftovers(t *testing.T) {
 		assertPrints(t, r, "NOT CLEANED UP", "etcdctl del --prefix /benchmark-test/")
 	})
 }
+
+// The last response arrives almost a whole interval before the schedule ends.
+func TestPacedRunNeverExceedsItsRate(t *testing.T) {
+	r := fakeRun{kind: Write, duration: 3 * time.Second, rate: 1}.record(t, time.Millisecond)
+
+	equal(t, "throughput", r.Throughput, 1)
+	equal(t, "achieved rate", r.Schedule.Achieved, 1)
+	equal(t, "throughput of the writes", r.Kinds[0].Throughput, 1)
+	equal(t, "throughput of the endpoint", r.Endpoints[0].Throughput, 1)
+}
+
+func TestCompareCorrectsThroughputOfOlderPacedRun(t *testing.T) {
+	current := fakeRun{kind: Write, duration: 12 * time.Second, rate: 1}.record(t, time.Millisecond)
+	older := current
+	older.Throughput = 12 / older.Duration
+	older.Schedule = &Schedule{Offered: 1, Achieved: older.Throughput}
+
+	for _, pair := range [][2]Report{{older, current}, {current, older}} {
+		c, _ := mustCompare(t, pair[0], pair[1])
+		equal(t, "throughput before", c.Figures[0].Before, 1)
+		equal(t, "throughput after", c.Figures[0].After, 1)
+	}
+}
