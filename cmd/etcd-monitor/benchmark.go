@@ -109,6 +109,26 @@ func (f *benchmarkFlags) config(file *config.File, kind string) (c benchmark.Con
 	return c, c.Validate()
 }
 
+// unjudgedTargets warns about enforced targets that the user has configured, but that run c cannot measure.
+func unjudgedTargets(file *config.File, c benchmark.Config) []config.Warning {
+	c.SLO = benchmark.FromConfig(file.Benchmark()).SLO
+	applicable := c.ApplicableSLO()
+	dropped := map[string]bool{
+		"benchmark.slo.read_throughput":  applicable.ReadThroughput != c.SLO.ReadThroughput,
+		"benchmark.slo.write_throughput": applicable.WriteThroughput != c.SLO.WriteThroughput,
+	}
+
+	var warnings []config.Warning
+	for _, v := range file.Values() {
+		if dropped[v.Key] && v.Origin.Source != config.Default {
+			w := cli.NoEffectWarning(v.Origin, "this "+c.Type+" benchmark measures no such operations")
+			w.Key = v.Key
+			warnings = append(warnings, w)
+		}
+	}
+	return warnings
+}
+
 func (f *benchmarkFlags) run(ctx context.Context, kind string, stdout, stderr io.Writer) error {
 	f.settings.Warn(stderr,
 		cli.NoEffectRule{When: true, Flags: "benchmark-enabled benchmark-interval", Why: "only serve runs benchmarks on a schedule"},
@@ -131,6 +151,7 @@ func (f *benchmarkFlags) run(ctx context.Context, kind string, stdout, stderr io
 	}
 	f.settings.Warn(stderr, slices.Concat(f.push.noEffect(gateway), f.noEffect(c, file.Benchmark()))...)
 	f.settings.WarnUnusedKeys(stderr, file, "benchmark.default")
+	f.settings.Print(stderr, unjudgedTargets(file, c))
 
 	if f.push.delete {
 		return gateway.Delete(ctx, c.Cluster.Name, c.Type)

@@ -351,3 +351,19 @@ func TestBenchmarkFlagRestoresPushgatewayVerification(t *testing.T) {
 		}
 	}
 }
+
+func TestBenchmarkWarnsAboutConfiguredTargetThatItCannotJudge(t *testing.T) {
+	c := fake.New(t, 1)
+	file := filepath.Join(t.TempDir(), "config.yml")
+
+	for slo, warns := range map[string]bool{
+		"enforce: true, read_throughput: 5": true, "enforce: true, read_throughput: 0": false,
+		"enforce: true, write_throughput: 5": false, "read_throughput: 5": false,
+	} {
+		etcdtest.OK(t, os.WriteFile(file, []byte("benchmark: {slo: {"+slo+"}}\n"), 0o600))
+		_, _, errs := commandLine(t.Context(), "benchmark write --engine=h2 --ops=2 --rate=100 --fuse-quota-share=0", "--config.file="+file, "--endpoints="+c.Endpoints()[0])
+		if strings.Contains(errs, "_throughput: has no effect") != warns {
+			t.Errorf("%s: %s", slo, errs)
+		}
+	}
+}
