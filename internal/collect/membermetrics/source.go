@@ -192,7 +192,7 @@ func (s *parsingBody) Read(p []byte) (int, error) {
 		return n, err
 	}
 	_, _ = s.parser.Write(p[:n]) // It never fails.
-	if err == io.EOF {
+	if errors.Is(err, io.EOF) {
 		if e, invalid := s.parser.finish(); invalid == nil {
 			err = cmp.Or(s.done(e), err)
 		}
