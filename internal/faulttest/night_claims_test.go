@@ -66,7 +66,7 @@ var claims = []claim{
 	{words: says(`expires in ([\ddhms ]+)\.`), holds: func(r reading) bool { return r.is((24*time.Hour - r.at).Seconds(), 60) }},
 
 	// Latency and errors. A percentile is only as exact as its bucket.
-	{words: says(`taking over (\w+) \(p99\)`), holds: reading.syncsTakeLonger, window: reasonLasts, lastKnown: true},
+	{words: says(`taking over ([\w.]+) \(p99\)`), holds: reading.syncsTakeLonger, window: reasonLasts, lastKnown: true},
 	{words: says(`The 99th percentile .*? is ([\d.]+m?s)`), holds: reading.readsAreInBucket, window: reasonLasts},
 	{words: says(`In the last five minutes, ([\d.]+)%`), holds: shareOfLast(5 * time.Minute)},
 	{words: says(`In the last hour, ([\d.]+)%`), holds: shareOfLast(time.Hour)},
@@ -77,6 +77,9 @@ var claims = []claim{
 func (r reading) number() float64 {
 	if d, err := model.ParseDuration(strings.ReplaceAll(r.figure, " ", "")); err == nil {
 		return time.Duration(d).Seconds()
+	}
+	if d, err := time.ParseDuration(r.figure); err == nil { // Only this parser accepts fractions.
+		return d.Seconds()
 	}
 	if n, err := strconv.ParseFloat(r.figure, 64); err == nil {
 		return n
