@@ -3,6 +3,7 @@ package remedy
 import (
 	"fmt"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -64,8 +65,12 @@ func compareWithModel(t *testing.T, sequences uint64) {
 		m.sequence()
 	}
 
+	fewest := int(sequences / 200)
+	if os.Getenv(suite.SeedVariable) != "" {
+		fewest = 1 // With another seed, a case may be rarer by chance.
+	}
 	for _, kind := range mustOccur {
-		if m.occurred[kind] < int(sequences/200) {
+		if m.occurred[kind] < fewest {
 			t.Errorf("%q occurred only %d times in %d sequences", kind, m.occurred[kind], sequences)
 		}
 	}
