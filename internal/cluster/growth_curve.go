@@ -64,11 +64,15 @@ func (c curve) isBurst() bool {
 	return false
 }
 
-// hasSettled reports whether the curve has risen, but is nearly flat in its second half. A fall does not count
-// as flat, because the space in use rises and falls while large values are being written.
+// hasSettled reports whether the curve has risen, but is nearly flat at its end: in its second half, or in the
+// last 20 seconds of a longer one. A fall does not count as flat, because the space in use rises and falls while
+// large values are being written.
 func (c curve) hasSettled() bool {
-	secondHalf := c[(len(c)-1)/2:]
-	return math.Abs(secondHalf.rate()) < c.rate()/10
+	tail := c[(len(c)-1)/2:]
+	for len(tail) > 2 && tail[1:].duration() >= 20*time.Second {
+		tail = tail[1:]
+	}
+	return math.Abs(tail.rate()) < c.rate()/10
 }
 
 // steps returns the segments in which the size changes. Between two steps, the size is constant for

@@ -134,3 +134,21 @@ func TestSecondsToQuota(t *testing.T) {
 		}
 	}
 }
+
+func TestDataStopsGrowingSoonAfterBurst(t *testing.T) {
+	for idle, growing := range map[int]bool{0: true, 10: true, 20: false, 50: false} {
+		var points []SizePoint
+		for second := 0; second <= 120; second += 10 {
+			size := int64(1e6)
+			if second >= 120-idle {
+				size = 7e6
+			}
+			points = append(points, SizePoint{At: time.Unix(int64(second), 0), Size: size, InUse: size})
+		}
+
+		growth, _ := GrowthOf(points).Get()
+		if rate := OngoingDataGrowth(growth, points[len(points)-1]); (rate > 0) != growing {
+			t.Errorf("%d s after the burst, the data grows by %.0f bytes per second", idle, rate)
+		}
+	}
+}
