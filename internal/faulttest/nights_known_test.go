@@ -40,6 +40,10 @@ func TestAlertingHandlesRareFaultSequences(t *testing.T) {
 		"the last member that accepts new clients dies": {
 			setup: exporter, faults: []fault{inNorth(1, 25, refusing, 0, 1), inNorth(8, 25, killed, 2)},
 		},
+		"timeouts during two outages do not make a member slow": {
+			setup:  setup{exporters: 3, exporterRules: true, vanishing: true, plain: true, busy: true},
+			faults: []fault{inNorth(1, 9, partitioned, 2, 1, 0).flapping(210*time.Second, 105*time.Second)},
+		},
 		"a member with a slow disk dies": {
 			setup: exporter, faults: []fault{inNorth(1, 30, slowSyncs, 2), inNorth(10, 30, killed, 2)},
 		},

@@ -1,7 +1,6 @@
 package ruletest
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
@@ -23,24 +22,4 @@ func TestNativeHistogramP99IncludesProbeTimeouts(t *testing.T) {
 	if out, err := runPromtool(t, "test", "rules", file); err != nil {
 		t.Error(out)
 	}
-}
-
-// Every probe that these members answer is fast, so only their timeouts raise the percentile.
-func TestRecurringTimeoutsAloneRaiseLatencyWarning(t *testing.T) {
-	suite.Rules(t)
-	t.Parallel()
-
-	var inputs strings.Builder
-	inputs.WriteString(input("etcd_monitor_cluster_up", `cluster="prod"`, "1x25"))
-	for member, timeouts := range map[string]string{"recurring": "0x4 5+5x20", "one episode": "0x4 9 18 27x18", "rare": "0+0.5x25"} {
-		probe := `cluster="prod",op="write",member="` + member + `"`
-		inputs.WriteString(input("etcd_monitor_probe_errors_total", probe+`,reason="timeout"`, timeouts))
-		inputs.WriteString(input(probeHistogram+"_count", probe, "0+95x25"))
-		for _, bound := range []string{"0.1", "5", "+Inf"} {
-			inputs.WriteString(input(probeHistogram+"_bucket", probe+`,le="`+bound+`"`, "0+95x25"))
-		}
-	}
-
-	const fired = `group by (member) (count_over_time(ALERTS{alertname="EtcdProbeLatencyHigh",alertstate="firing"}[25m]))`
-	judge(t, rulesOf(t, exporterRules), "1m", inputs.String(), expectation("25m", fired, `member="recurring"`))
 }

@@ -211,8 +211,7 @@ groups:
       # This is per member, to distinguish one slow member from a slow cluster. With only one probe
       # every ten seconds, the 99th percentile is a single sample, so at least two must be slow.
       # Interpolation can lift the percentile above a limit that lies inside a bucket, so some probes
-      # must be beyond that bucket, or keep failing for longer than one episode stays in the rate.
-      # A percentile beyond the last bucket is reported as its bound, 5 s.
+      # must be beyond that bucket. A percentile beyond the last bucket is reported as its bound, 5 s.
       # The timeouts of a member that was down raise its percentile, but must not fire this alert.
       - alert: EtcdProbeLatencyHigh
         expr: >-
@@ -221,10 +220,7 @@ groups:
             or etcd_monitor:probe_latency_seconds:p99 >= 5
           )
           and on (cluster, member, op) (etcd_monitor:probes_answered:rate5m >= 0.12 or etcd_monitor:probes_slow:rate5m > 1.5 / 300)
-          unless on (cluster, member, op) (
-            etcd_monitor:probes_slow:rate5m < 0.001 * etcd_monitor:probes_answered:rate5m
-            unless on (cluster, member, op) min_over_time(etcd_monitor:probes_failed:rate5m[6m]) > 0
-          )
+          unless on (cluster, member, op) etcd_monitor:probes_slow:rate5m < 0.001 * etcd_monitor:probes_answered:rate5m
           unless on (cluster, member, op) (etcd_monitor:probes_bad:rate5m < 0.01 * etcd_monitor:probes:rate5m and etcd_monitor:probes_failed:rate5m > 0)
           unless on (cluster, member) max_over_time(etcd_monitor_member_defrag_inflight[10m]) == 1
         for: 5m

@@ -1332,10 +1332,7 @@ groups:
           (
             etcd_monitor:probe_latency_seconds:p99 > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="max_latency_seconds"}
             or etcd_monitor:probe_latency_seconds:p99 >= 5
-          ) and on («cluster:», member, op«keep:, LABEL») (etcd_monitor:probes_answered:rate5m >= 0.12 or etcd_monitor:probes_slow:rate5m > 1.5 / 300) unless on («cluster:», member, op«keep:, LABEL») (
-            etcd_monitor:probes_slow:rate5m < 0.001 * etcd_monitor:probes_answered:rate5m
-            unless on («cluster:», member, op«keep:, LABEL») min_over_time(etcd_monitor:probes_failed:rate5m[6m]) > 0
-          ) unless on («cluster:», member, op«keep:, LABEL») (etcd_monitor:probes_bad:rate5m < 0.01 * etcd_monitor:probes:rate5m and etcd_monitor:probes_failed:rate5m > 0) unless on («cluster:», member«keep:, LABEL») max_over_time(etcd_monitor_member_defrag_inflight[10m]) == 1
+          ) and on («cluster:», member, op«keep:, LABEL») (etcd_monitor:probes_answered:rate5m >= 0.12 or etcd_monitor:probes_slow:rate5m > 1.5 / 300) unless on («cluster:», member, op«keep:, LABEL») etcd_monitor:probes_slow:rate5m < 0.001 * etcd_monitor:probes_answered:rate5m unless on («cluster:», member, op«keep:, LABEL») (etcd_monitor:probes_bad:rate5m < 0.01 * etcd_monitor:probes:rate5m and etcd_monitor:probes_failed:rate5m > 0) unless on («cluster:», member«keep:, LABEL») max_over_time(etcd_monitor_member_defrag_inflight[10m]) == 1
         for: 5m
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: latency_high, type: high_latency}
