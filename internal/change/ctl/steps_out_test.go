@@ -35,7 +35,7 @@ func TestOutIsRejectedWhereAStepWouldMoveIt(t *testing.T) {
 	t.Chdir(t.TempDir())
 	etcdtest.OK(t, os.MkdirAll("disk/member", 0o700))
 	if err := os.Symlink("disk", "link"); err != nil {
-		t.Skip(err)
+		t.Skipf("this system cannot create symbolic links: %v", err)
 	}
 
 	for _, c := range []struct {
