@@ -4,14 +4,21 @@ group_eval_order: [etcd-monitor-thresholds, etcd-monitor-quorum, etcd-monitor-al
 evaluation_interval: 5m
 
 tests:
-  # 1000 probes per minute. In "prod", 3 % are bad from 4h on; in "below", 0.5 %
-  # from the start; in "short", 3 % until 2h.
+  # 1000 probes per minute. In "prod", 3 % fail from 4h on, and in "slow" as many are slow.
+  # In "below", 0.5 % are slow from the start; in "short", 3 % until 2h.
   - name: probes that fail at six times the allowed rate
     interval: 1m
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x500'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+1000x240 240970+970x120 357370+1000x140'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+1000x500'}
+      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+1000x240 240970+970x120 357370+1000x140'}
+      - {series: 'etcd_monitor_probe_errors_total{cluster="prod",member="m1",op="write",reason="other",instance="a:8080",job="etcd-monitor"}', values: '0x240 30+30x120 3630x140'}
+      # Without the upper buckets, the percentile would depend on how the histogram is stored.
+      - {series: 'etcd_monitor_cluster_up{cluster="slow",instance="a:8080",job="etcd-monitor"}', values: '1x500'}
+      - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="slow",member="m1",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+1000x240 240970+970x120 357370+1000x140'}
+      - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="slow",member="m1",op="write",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+1000x500'}
+      - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="slow",member="m1",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+1000x500'}
+      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="slow",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+1000x500'}
       - {series: 'etcd_monitor_cluster_up{cluster="below",instance="a:8080",job="etcd-monitor"}', values: '1x500'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="below",member="m1",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+995x500'}
       - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="below",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+1000x500'}
@@ -28,11 +35,14 @@ tests:
         expr: ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="warning"}
         exp_samples:
           - {value: 1, labels: 'ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",cluster="prod",op="write",severity="warning",origin="exporter",kind="latency_slo_burn",type="high_latency"}'}
+          - {value: 1, labels: 'ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",cluster="slow",op="write",severity="warning",origin="exporter",kind="latency_slo_burn",type="high_latency"}'}
+      # The ratio is the same however the histogram is stored.
+      - {eval_time: 6h, expr: 'round(100 * etcd_monitor:probes_bad:ratio5m{cluster="slow"})', exp_samples: [{value: 3, labels: '{cluster="slow",op="write"}'}]}
       # The problem ends at 6h. The ratio over half an hour is below the limit 25
-      # minutes later.
-      - {eval_time: 6h20m, expr: 'count(ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="warning"})', exp_samples: [{value: 1}]}
+      # minutes later. The warning for "slow" ends sooner, because EtcdProbeLatencyHigh has reported it.
+      - {eval_time: 6h20m, expr: 'count by (cluster) (ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="warning"})', exp_samples: [{value: 1, labels: '{cluster="prod"}'}]}
       - {eval_time: 6h35m, expr: 'ALERTS{alertname="EtcdLatencySLOBurn",severity="warning"}', exp_samples: []}
-      - {eval_time: 8h15m, expr: 'count_over_time(ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="warning",cluster!="prod"}[8h15m])', exp_samples: []}
+      - {eval_time: 8h15m, expr: 'count_over_time(ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="warning",cluster!~"prod|slow"}[8h15m])', exp_samples: []}
 
   # 1000 requests per minute. Three times the allowed rate fires within a day, six
   # times within six hours.
