@@ -855,9 +855,20 @@ spec:
             max by (cluster, job, via, instance) (
               # The member forms a majority with the nearer half of its peers.
               etcd_server:peer_round_trip_seconds:p25
-                <= on (cluster, job, via, instance) group_left () quantile by (cluster, job, via, instance) (0.5, etcd_server:peer_round_trip_seconds:p25)
+                <= on (cluster, job, via, instance) group_left () quantile by (cluster, job, via, instance) (0.5,
+                  etcd_server:peer_round_trip_seconds:p25
+                  # A peer that is down counts as an hour away, until it is removed.
+                  or on (cluster, job, instance, server_id) 3600 * group by (cluster, job, via, instance, server_id) (
+                    label_replace(etcd_network_active_peers == 0, "server_id", "$1", "Remote", "(.*)")
+                    and on (cluster, via, server_id) etcd_server:peer
+                  )
+                )
               # It needs the leader at any distance.
               or (etcd_server:peer_round_trip_seconds:p25 and on (cluster, via, server_id) etcd_server:leader)
+              # If the leader is not scraped, it may be any peer.
+              or (etcd_server:peer_round_trip_seconds:p25 unless on (cluster, job, instance) (
+                etcd_server_is_leader == 1 or (etcd_server:peer_round_trip_seconds:p25 and on (cluster, via, server_id) etcd_server:leader)
+              ))
             )
 
         # etcd counts a request as slow if it takes more than 100 ms, including the up to four round

@@ -93,15 +93,20 @@ func TestDistantMinorityDoesNotHideSlowRequests(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		peers  []float64 // round trips in seconds; the index is the peer's ID
-		leader string
-		down   string
+		leader string    // empty if it is not scraped
+		down   []int
 		warns  bool
 	}{
 		{name: "leads nearby", peers: []float64{near, far}, leader: "self", warns: true},
 		{name: "follows nearby", peers: []float64{near, near, far, far}, leader: "0", warns: true},
 		{name: "distant leader", peers: []float64{near, far}, leader: "1"},
 		{name: "distant majority", peers: []float64{near, far, far, far}, leader: "0"},
-		{name: "neighbour down", peers: []float64{near, far}, leader: "self", down: "0"},
+		{name: "neighbour down", peers: []float64{near, far}, leader: "self", down: []int{0}},
+		{name: "distant peer down", peers: []float64{near, near, far, far}, leader: "self", down: []int{3}, warns: true},
+		{name: "region down", peers: []float64{near, far, far, far}, leader: "self", down: []int{2, 3}},
+		{name: "peers removed", peers: []float64{near, far}, leader: "self", down: []int{8, 9}, warns: true},
+		{name: "unknown leader", peers: []float64{near, far}},
+		{name: "unknown leader nearby", peers: []float64{near, near}, warns: true},
 	} {
 		labels := fmt.Sprintf(`cluster=%q,job="etcd",instance="self"`, c.name)
 		inputs.WriteString(requests(labels, 60))
@@ -109,13 +114,15 @@ func TestDistantMinorityDoesNotHideSlowRequests(t *testing.T) {
 			roundTrips := durationsOf("etcd_network_peer_round_trip_time_seconds", fmt.Sprintf(`,To="%d"`, id), peerBounds)
 			inputs.WriteString(roundTrips(labels, roundTrip))
 		}
-		if c.down != "" {
-			inputs.WriteString(input("etcd_network_active_peers", fmt.Sprintf("%s,Remote=%q", labels, c.down), "0x8"))
+		for _, id := range c.down {
+			inputs.WriteString(input("etcd_network_active_peers", fmt.Sprintf(`%s,Remote="%d"`, labels, id), "0x8"))
 		}
 
-		leader := fmt.Sprintf(`cluster=%q,job="etcd",instance=%q`, c.name, c.leader)
-		inputs.WriteString(input("etcd_server_is_leader", leader, "1x8"))
-		inputs.WriteString(input("etcd_server_id", fmt.Sprintf("%s,server_id=%q", leader, c.leader), "1x8"))
+		if c.leader != "" {
+			leader := fmt.Sprintf(`cluster=%q,job="etcd",instance=%q`, c.name, c.leader)
+			inputs.WriteString(input("etcd_server_is_leader", leader, "1x8"))
+			inputs.WriteString(input("etcd_server_id", fmt.Sprintf("%s,server_id=%q", leader, c.leader), "1x8"))
+		}
 
 		if c.warns {
 			want = append(want, fmt.Sprintf("cluster=%q", c.name))

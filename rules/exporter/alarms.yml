@@ -13,7 +13,8 @@ groups:
           max by (cluster, member, alarm) (etcd_monitor_member_alarm_active) == 1
           or (
             # No member responds, and the alarm was active when last seen.
-            min by (cluster, member, alarm) (last_over_time(etcd_monitor:alarm_active[1h])) == 1
+            min by (cluster, member, alarm) (last_over_time(etcd_monitor_member_alarm_active[1h])) == 1
+            unless on (cluster, member, alarm) last_over_time(etcd_monitor:alarm_listed[1h]) == 0
             and on (cluster) max by (cluster) (etcd_monitor_cluster_up) == 0
           )
           or (

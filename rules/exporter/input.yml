@@ -81,14 +81,14 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMetricsMissing.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      # The alarms, while a member responds. An alarm that names no current member loses its series
-      # when it is disarmed, so this records a 0 for it. The PrometheusRule that contains
+      # Whether an alarm still has a series, 1 or 0, while a member responds. An alarm that names no
+      # current member loses its series when it is disarmed. The PrometheusRule that contains
       # EtcdAlarmActive has no room for this rule.
-      - record: etcd_monitor:alarm_active
+      - record: etcd_monitor:alarm_listed
         expr: >-
-          min by (cluster, member, alarm) (
-            etcd_monitor_member_alarm_active
-            or on (cluster, member, alarm) (0 * last_over_time(etcd_monitor_member_alarm_active[1h]) and on (cluster) etcd_monitor_member_alarm_active)
+          group by (cluster, member, alarm) (etcd_monitor_member_alarm_active)
+          or 0 * group by (cluster, member, alarm) (
+            last_over_time(etcd_monitor_member_alarm_active[1h]) and on (cluster) etcd_monitor_member_alarm_active
           )
 
       # With one scrape of /probe for each cluster, an exporter and its clusters are separate targets,

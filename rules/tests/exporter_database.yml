@@ -29,6 +29,16 @@ tests:
       - {eval_time: 3m, expr: 'count(ALERTS{alertname="EtcdAlarmActive"})', exp_samples: [{value: 2}]}
       - {eval_time: 24m, expr: 'ALERTS{alertname="EtcdAlarmActive"}', exp_samples: []}
 
+  # Only the scrape at 40 s shows the alarms, and no rule is evaluated before the next one.
+  - name: an alarm that is raised just before an outage pages
+    interval: 10s
+    input_series:
+      - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x4 0x5'}
+      - {series: 'etcd_monitor_member_alarm_active{cluster="prod",member="m1",alarm="CORRUPT",instance="a:8080",job="etcd-monitor"}', values: '0x3 1 stale'}
+      - {series: 'etcd_monitor_member_alarm_active{cluster="prod",alarm="CORRUPT",instance="a:8080",job="etcd-monitor"}', values: '_x4 1 stale'}
+    promql_expr_test:
+      - {eval_time: 1m, expr: 'count(ALERTS{alertname="EtcdAlarmActive"})', exp_samples: [{value: 2}]}
+
   - name: an alarm pages immediately
     interval: 30s
     input_series:

@@ -575,7 +575,8 @@ groups:
           max by («cluster:», member, alarm«keep:, LABEL») (etcd_monitor_member_alarm_active) == 1
           or (
             # No member responds, and the alarm was active when last seen.
-            min by («cluster:», member, alarm«keep:, LABEL») (last_over_time(etcd_monitor:alarm_active[1h])) == 1
+            min by («cluster:», member, alarm«keep:, LABEL») (last_over_time(etcd_monitor_member_alarm_active[1h])) == 1
+            unless on («cluster:», member, alarm«keep:, LABEL») last_over_time(etcd_monitor:alarm_listed[1h]) == 0
             and on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_up) == 0
           )
           or (
@@ -2604,11 +2605,10 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMetricsMissing.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
-      - record: etcd_monitor:alarm_active
+      - record: etcd_monitor:alarm_listed
         expr: |-
-          min by («cluster:», member, alarm«keep:, LABEL») (
-            etcd_monitor_member_alarm_active
-            or on («cluster:», member, alarm«keep:, LABEL») (0 * last_over_time(etcd_monitor_member_alarm_active[1h]) and on («cluster:»«keep:, LABEL») etcd_monitor_member_alarm_active)
+          group by («cluster:», member, alarm«keep:, LABEL») (etcd_monitor_member_alarm_active) or 0 * group by («cluster:», member, alarm«keep:, LABEL») (
+            last_over_time(etcd_monitor_member_alarm_active[1h]) and on («cluster:»«keep:, LABEL») etcd_monitor_member_alarm_active
           )
       - record: etcd_monitor:probe_target
         expr: |-

@@ -623,9 +623,20 @@ groups:
           max by («cluster:», job, via, instance«keep:, LABEL») (
             # The member forms a majority with the nearer half of its peers.
             etcd_server:peer_round_trip_seconds:p25
-              <= on («cluster:», job, via, instance«keep:, LABEL») group_left () quantile by («cluster:», job, via, instance«keep:, LABEL») (0.5, etcd_server:peer_round_trip_seconds:p25)
+              <= on («cluster:», job, via, instance«keep:, LABEL») group_left () quantile by («cluster:», job, via, instance«keep:, LABEL») (0.5,
+                etcd_server:peer_round_trip_seconds:p25
+                # A peer that is down counts as an hour away, until it is removed.
+                or on («cluster:», job, instance, server_id«keep:, LABEL») 3600 * group by («cluster:», job, via, instance, server_id«keep:, LABEL») (
+                  label_replace(etcd_network_active_peers«selector:{SELECTOR}» == 0, "server_id", "$1", "Remote", "(.*)")
+                  and on («cluster:», via, server_id«keep:, LABEL») etcd_server:peer
+                )
+              )
             # It needs the leader at any distance.
             or (etcd_server:peer_round_trip_seconds:p25 and on («cluster:», via, server_id«keep:, LABEL») etcd_server:leader)
+            # If the leader is not scraped, it may be any peer.
+            or (etcd_server:peer_round_trip_seconds:p25 unless on («cluster:», job, instance«keep:, LABEL») (
+              etcd_server_is_leader«selector:{SELECTOR}» == 1 or (etcd_server:peer_round_trip_seconds:p25 and on («cluster:», via, server_id«keep:, LABEL») etcd_server:leader)
+            ))
           )
       - alert: EtcdServerSlowApplies
         expr: |-
