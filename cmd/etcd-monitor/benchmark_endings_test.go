@@ -26,6 +26,8 @@ type ending struct {
 	name, line string
 	code       int
 	outcome    string
+	// duration is set for a disk benchmark that needs a p99. It grows until the disk makes enough syncs.
+	duration time.Duration
 }
 
 // earlierRun is what the Pushgateway has before a run.
@@ -46,7 +48,7 @@ func TestBenchmarkOutcomesReachAlertsAndDashboard(t *testing.T) {
 	write := "write --engine=h2 --connections=1 --timeout=1m --endpoints=" + c.Member(0).Endpoint()
 	disk := "disk --force --disk-name=a --timeout=1m " + t.TempDir()
 	const easy, hard = " --slo-p99-ms=60000", " --slo-p99-ms=0.000002"
-	enough := durationForP99(t, disk)
+	const brief = 500 * time.Millisecond
 
 	endings := []ending{
 		{name: "good", line: write + easy + " --ops=110", outcome: "passed"},
@@ -58,12 +60,12 @@ func TestBenchmarkOutcomesReachAlertsAndDashboard(t *testing.T) {
 		{name: "quota", line: write + easy + " --db-quota-bytes=2147483648 --fuse-quota-share=0.000001", code: 1, outcome: "failed"},
 		{name: "interrupted", line: write + easy + " --rate=500 --duration=1m", code: 130, outcome: "interrupted"},
 		{name: "refused", line: write + easy + " --ops=110", code: 5, outcome: "passed"},
-		{name: "disk-good", line: disk + easy + enough, outcome: "passed"},
-		{name: "disk-missed", line: disk + hard + enough, code: 3, outcome: "missed"},
+		{name: "disk-good", line: disk + easy, duration: brief, outcome: "passed"},
+		{name: "disk-missed", line: disk + hard, duration: brief, code: 3, outcome: "missed"},
 		{name: "disk-few", line: disk + easy + " --duration=1us", code: 3, outcome: "inconclusive"},
 		{name: "disk-absent", line: disk + "/absent", code: 1, outcome: "failed"},
 		{name: "disk-interrupted", line: disk + easy, code: 130, outcome: "interrupted"},
-		{name: "disk-refused", line: disk + easy + enough, code: 5, outcome: "passed"},
+		{name: "disk-refused", line: disk + easy, duration: brief, code: 5, outcome: "passed"},
 	}
 
 	// A Pushgateway rejects a metric that it already has with another type.
@@ -94,20 +96,14 @@ func TestBenchmarkOutcomesReachAlertsAndDashboard(t *testing.T) {
 	evaluatePushed(t, append(pushedSeries(t, accepting), pushedSeries(t, rejecting)...), checks)
 }
 
-// durationForP99 returns a flag with which this disk makes several times the syncs that a p99 needs.
-func durationForP99(t *testing.T, disk string) string {
-	t.Helper()
-	_, stdout, _ := commandLine(t.Context(), "benchmark "+disk+" --duration=500ms --format=json")
-	var r benchmark.Report
-	etcdtest.OK(t, json.Unmarshal([]byte(stdout), &r))
-	return fmt.Sprintf(" --duration=%.3fs", max(0.5, 1000/r.Throughput))
-}
-
 // run runs the command and checks its output. It reports whether the disk was in memory.
 func (e ending) run(t *testing.T, gateway, cluster string, before earlierRun) bool {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "report.json")
 	flags := []string{"--cluster.name=" + cluster, "--pushgateway.url=" + gateway, "--push-required", "--output=" + file}
+	if e.duration > 0 {
+		flags = append(flags, "--duration="+e.duration.String())
+	}
 
 	// After an earlier run, the command has no interval, and must keep that of the group.
 	if before.pushed {
@@ -129,13 +125,25 @@ func (e ending) run(t *testing.T, gateway, cluster string, before earlierRun) bo
 		time.AfterFunc(300*time.Millisecond, cancel)
 	}
 	code, stdout, stderr := commandLine(ctx, "benchmark "+e.line, flags...)
+	lacksSyncs := e.duration > 0 && strings.Contains(stdout, "a p99 needs")
+	if lacksSyncs && e.duration < time.Minute {
+		etcdtest.OK(t, benchmark.Gateway{URL: gateway}.Delete(t.Context(), cluster, "disk-a"))
+		e.duration *= 4
+		return e.run(t, gateway, cluster, before)
+	}
+
 	if code != e.code || strings.Contains(stderr, "pushed to "+gateway) == (code == exitNotPushed) {
 		t.Errorf("%s: exit code %d, want %d and the destination of a push: %s", cluster, code, e.code, stderr)
 	}
 	if stdout == "" {
 		return false
 	}
+	return e.checkReport(t, cluster, file, stdout)
+}
 
+// checkReport checks the stored and the printed outcome. It reports whether the disk was in memory.
+func (e ending) checkReport(t *testing.T, cluster, file, stdout string) bool {
+	t.Helper()
 	var stored struct {
 		Outcome  string `json:"outcome"`
 		InMemory bool   `json:"in_memory"`
