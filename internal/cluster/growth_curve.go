@@ -64,15 +64,33 @@ func (c curve) isBurst() bool {
 	return false
 }
 
-// hasSettled reports whether the curve has risen, but is nearly flat at its end: in its second half, or in the
-// last 20 seconds of a longer one. A fall does not count as flat, because the space in use rises and falls while
-// large values are being written.
+// hasSettled reports whether the curve has risen, but is nearly flat at its end: in its second half, or for
+// at least 20 seconds and much longer than before, since periodic writes pause too. A fall does not count as flat,
+// because the space in use rises and falls while large values are being written.
 func (c curve) hasSettled() bool {
+	quietFor := 2*c.longestPause() + 20*time.Second
 	tail := c[(len(c)-1)/2:]
-	for len(tail) > 2 && tail[1:].duration() >= 20*time.Second {
+	for len(tail) > growthMinPoints && tail[1:].duration() >= quietFor {
 		tail = tail[1:]
 	}
 	return math.Abs(tail.rate()) < c.rate()/10
+}
+
+// longestPause returns the longest time between two rises of the curve.
+func (c curve) longestPause() (longest time.Duration) {
+	var lastRise curve
+	for i := range len(c) - 1 {
+		segment := c[i : i+2]
+		if segment.rate() < c.rate()/10 {
+			continue
+		}
+
+		if lastRise != nil {
+			longest = max(longest, segment.start()-lastRise.end())
+		}
+		lastRise = segment
+	}
+	return longest
 }
 
 // steps returns the segments in which the size changes. Between two steps, the size is constant for

@@ -152,3 +152,22 @@ func TestDataStopsGrowingSoonAfterBurst(t *testing.T) {
 		}
 	}
 }
+
+func TestDataKeepsGrowingBetweenPeriodicWrites(t *testing.T) {
+	t.Parallel()
+	for _, interval := range []int64{1, 5, 10, 15, 20, 30, 60, 300} {
+		for _, period := range []int64{1, 10, 25, 30, 40, 45, 60} {
+			var points []SizePoint
+			for second := int64(0); second <= 600; second += interval {
+				latest := SizePoint{At: time.Unix(second, 0), Size: 1e9, InUse: second/period*1e6 + second}
+				points = append(points, latest)
+
+				growth, known := GrowthOf(points).Get()
+				if known && second >= 120 && OngoingDataGrowth(growth, latest) <= 0 {
+					t.Errorf("with a write every %d s and a sample every %d s, the growth ends after %d s", period, interval, second)
+					break
+				}
+			}
+		}
+	}
+}
