@@ -38,7 +38,7 @@ type KeyReading struct {
 	Member    ID
 	Cluster   ID
 	Started   Opt[float64] // the member's process start time, in Unix seconds
-	Confirmed bool         // the member served a linearizable read in the last round, so it is up to date
+	Confirmed bool         // the member is up to date, as a linearizable read or ConfirmByMajority has shown
 
 	runningFor time.Duration // how long KeyHistory has seen this process running
 }
@@ -57,6 +57,30 @@ func KeyReadingOf(m *Member, d Digest) (KeyReading, bool) {
 		KeyCount: KeyCount{At: d.At, Keys: int64(keys), Revision: int64(revision)},
 		Member:   m.ID, Cluster: m.ClusterID, Started: d.Value(DigestStartTime), Confirmed: m.Read.Confirmed(),
 	}, true
+}
+
+// ConfirmByMajority confirms the newest readings if the cluster has a quorum, but no linearizable read could be
+// attributed to any of their members, as behind a load balancer. Every majority has a voter that is up to date.
+func ConfirmByMajority(v *Verdict, readings []KeyReading) {
+	voters := 0
+	for _, r := range readings {
+		if r.Confirmed {
+			return
+		}
+		if !FindMember(v.List, r.Member).IsLearner {
+			voters++
+		}
+	}
+
+	majority, known := v.QuorumSize.Get()
+	if !IsTrue(v.HasQuorum) || !known || voters < majority {
+		return
+	}
+
+	newest := newestCount(readings)
+	for i, r := range readings {
+		readings[i].Confirmed = r.Revision == newest.Revision && r.Keys == newest.Keys
+	}
 }
 
 // KeyDropLimits are the thresholds for reporting a drop in the key count. A drop must reach both.

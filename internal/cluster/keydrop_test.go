@@ -149,6 +149,40 @@ func TestKeyHistoryCountsRecentlyLostKeys(t *testing.T) {
 	}
 }
 
+func TestKeyReadingsAreConfirmedByMajority(t *testing.T) {
+	const learner = 4
+	read := func(member ID, keys, revision int64) KeyReading {
+		return KeyReading{KeyCount: KeyCount{Keys: keys, Revision: revision}, Member: member}
+	}
+
+	for _, c := range []struct {
+		name     string
+		quorum   bool
+		readings []KeyReading
+		want     []ID
+	}{
+		{"no readings", true, nil, nil},
+		{"a majority", true, []KeyReading{read(1, 500, 9), read(2, 500, 9)}, []ID{1, 2}},
+		{"one lags and one loads a snapshot", true, []KeyReading{read(1, 600, 5), read(2, 500, 9), read(3, 7, 9)}, []ID{2}},
+		{"a minority and a learner", true, []KeyReading{read(1, 0, 1), read(learner, 0, 1)}, nil},
+		{"no quorum", false, []KeyReading{read(1, 500, 9), read(2, 500, 9)}, nil},
+		{"a linearizable read counts for more", true, []KeyReading{keysAt(1, 100, 5), read(2, 500, 9)}, []ID{1}},
+	} {
+		v := Verdict{HasQuorum: Known(c.quorum), QuorumSize: Known(2), List: []ListedMember{{ID: learner, IsLearner: true}}}
+		ConfirmByMajority(&v, c.readings)
+
+		var got []ID
+		for _, r := range c.readings {
+			if r.Confirmed {
+				got = append(got, r.Member)
+			}
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: got %v, want %v", c.name, got, c.want)
+		}
+	}
+}
+
 // A missing or implausible metric must not be read as zero keys.
 func TestKeyReadingNeedsKeyCountAndRevision(t *testing.T) {
 	revision := DigestValue{Name: DigestCurrentRevision, Value: 7}

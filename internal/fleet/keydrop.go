@@ -41,6 +41,7 @@ func (m *monitor) checkKeyCount() {
 			readings = append(readings, r)
 		}
 	}
+	cluster.ConfirmByMajority(&latest, readings)
 
 	cfg, _ := m.settings()
 	drop, found := m.keyCounts.record(readings, m.labels.all(), cluster.KeyDropLimits{
