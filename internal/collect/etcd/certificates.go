@@ -27,6 +27,9 @@ const (
 	// until one of them expires within peerSoon.
 	peerRefresh = time.Hour
 	peerSoon    = 7 * 24 * time.Hour
+	// balancerMemory is how long a certificate is taken to be in use behind a load balancer after it was last
+	// presented. About 30 handshakes take place in that time.
+	balancerMemory = 10 * time.Minute
 	// maxChain bounds how many certificates of one server are kept.
 	maxChain = 8
 )
@@ -54,6 +57,23 @@ type presented struct {
 	at     time.Time
 	chain  []cluster.Certificate
 	missed bool // a later handshake has shown none
+
+	// soonest is the recent chain for the same subject that expires first, and soonestAt is when it was last seen.
+	soonest   []cluster.Certificate
+	soonestAt time.Time
+}
+
+// followedBy returns the state after a handshake that has shown the chain.
+func (p presented) followedBy(chain []cluster.Certificate, now time.Time) presented {
+	next := presented{at: now, chain: chain, soonest: chain, soonestAt: now}
+	if len(chain) == 0 || len(p.soonest) == 0 || now.Sub(p.soonestAt) >= balancerMemory {
+		return next
+	}
+
+	if earlier := p.soonest[0]; earlier.Subject == chain[0].Subject && earlier.NotAfter.Before(chain[0].NotAfter) {
+		next.soonest, next.soonestAt = p.soonest, p.soonestAt
+	}
+	return next
 }
 
 // fresh reports whether a peer's certificates need no check yet.
@@ -81,7 +101,7 @@ func (t *trust) record(endpoint, kind, host string, chain []*x509.Certificate) {
 	if c.byEndpoint == nil {
 		c.byEndpoint = map[string]presented{}
 	}
-	c.byEndpoint[endpoint] = presented{at: time.Now(), chain: certs}
+	c.byEndpoint[endpoint] = c.byEndpoint[endpoint].followedBy(certs, time.Now())
 	delete(c.unseen, endpoint)
 }
 
@@ -132,12 +152,19 @@ func certificateOf(x *x509.Certificate, c cluster.Certificate) cluster.Certifica
 // Certificates returns the certificates last seen. If one endpoint or file has
 // several with the same subject, only the one that expires next is returned. An expired
 // one is returned only if it has no valid successor.
-func (d *Dialer) Certificates() []cluster.Certificate {
+//
+// For the URLs in balancers, it returns the recent certificate that expires first. The date would otherwise
+// alternate between those of the members, and keep resetting the alert.
+func (d *Dialer) Certificates(balancers ...string) []cluster.Certificate {
 	certs := &d.trust.certificates
 	certs.mu.Lock()
 	all := slices.Clone(certs.files)
-	for _, p := range certs.byEndpoint {
-		all = append(all, p.chain...)
+	for url, p := range certs.byEndpoint {
+		chain := p.chain
+		if slices.Contains(balancers, url) {
+			chain = p.soonest
+		}
+		all = append(all, chain...)
 	}
 	certs.mu.Unlock()
 

@@ -84,6 +84,13 @@ func (r *round) checkBalancer(ctx context.Context, q *query, id cluster.ID) {
 	q.answer.Balanced = q.answer.Balanced || otherMember
 }
 
+// isBalancer reports whether connections to the endpoint lead to different members.
+func (e *endpoint) isBalancer() bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.balanced
+}
+
 // confirmBalancer records that simultaneous connections have reached different members. The caller must hold e.mu.
 func (e *endpoint) confirmBalancer() {
 	e.balanced, e.balancerConfirmed, e.last = true, true, cluster.Identity{}

@@ -196,7 +196,15 @@ func (o *Observer) AwaitDisconnect(ctx context.Context) {
 
 // Certificates returns the certificates last seen in handshakes and in the
 // configured files.
-func (o *Observer) Certificates() []cluster.Certificate { return o.dialer.Certificates() }
+func (o *Observer) Certificates() []cluster.Certificate {
+	var balancers []string
+	for _, e := range o.currentEndpoints() {
+		if e.isBalancer() {
+			balancers = append(balancers, e.URL)
+		}
+	}
+	return o.dialer.Certificates(balancers...)
+}
 
 // RefreshCertificates starts a background check of the certificates at all endpoints, metrics URLs
 // and peer URLs. The check runs at most once every few minutes.

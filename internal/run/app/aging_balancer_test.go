@@ -1,0 +1,55 @@
+package app
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
+)
+
+func TestKeyCountIsWatchedBehindLoadBalancer(t *testing.T) {
+	t.Parallel()
+	simulated.Run(t, func(t *testing.T) {
+		w := newWorld(t, worldLayout{addressing: byBalancer, metricsURLs: true}, suite.Random(t))
+		w.skip(time.Minute)
+
+		if _, watched := w.old.scrape("10")["etcd_monitor_cluster_keys_fell"]; !watched {
+			t.Error("a drop in the key count would go unnoticed, although the metrics of all members are read")
+		}
+	})
+}
+
+// The alert waits for an hour, so it never fires if the date alternates between those of the members.
+func TestLoadBalancerShowsCertificateThatExpiresFirst(t *testing.T) {
+	t.Parallel()
+	simulated.Run(t, func(t *testing.T) {
+		usual, soon := time.Now().AddDate(1, 0, 0), time.Now().AddDate(0, 0, 7)
+		w := newWorld(t, worldLayout{addressing: byBalancer, secure: true}, suite.Random(t))
+		w.etcd.certify(1, soon)
+		w.skip(3 * time.Minute)
+		for range 25 {
+			w.wantServerExpiry(soon)
+			w.skip(time.Minute)
+		}
+
+		w.etcd.certify(1, usual)
+		w.skip(12 * time.Minute)
+		w.wantServerExpiry(usual)
+	})
+}
+
+func (w *world) wantServerExpiry(want time.Time) {
+	w.t.Helper()
+	var got time.Time
+	for series, value := range w.old.scrape("10") {
+		if strings.HasPrefix(series, "etcd_monitor_certificate_not_after") && strings.Contains(series, "kind=server,") {
+			got = time.Unix(int64(value), 0)
+		}
+	}
+
+	if got.Unix() != want.Unix() {
+		w.t.Fatalf("at %v, the server's certificate expires at %v, want %v", time.Now(), got, want)
+	}
+}
