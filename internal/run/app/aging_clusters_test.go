@@ -40,7 +40,7 @@ func certifyFake(t *testing.T, s *fake.Server, ca *etcdtest.CA, notAfter time.Ti
 }
 
 func startStranger(t *testing.T, layout worldLayout, ca *etcdtest.CA) string {
-	s := fake.Fleet(t, 2, 5)[1].Server(4) // Both of its IDs differ from those in the world.
+	s := fake.Fleet(t, 2, strangerVoters)[1].Server(strangerVoters - 1) // Both of its IDs differ from those in the world.
 	if layout.secure {
 		certifyFake(t, s, ca, time.Time{})
 	}

@@ -204,7 +204,8 @@ func disagreements(old, fresh sample) (problems []string) {
 }
 
 func (w *world) missingKnowledge(old, fresh sample) (problems []string) {
-	if w.takesBalancerForMember(fresh) {
+	monitorsStranger := fresh["cluster_voters"] == strangerVoters
+	if monitorsStranger || w.takesBalancerForMember(fresh) {
 		return nil // The old exporter knows better.
 	}
 

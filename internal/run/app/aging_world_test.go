@@ -23,6 +23,7 @@ import (
 
 const (
 	worldVoters              = 3
+	strangerVoters           = 5
 	worldUser, firstPassword = "monitor", "first"
 )
 
