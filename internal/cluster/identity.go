@@ -11,8 +11,11 @@ import (
 func identifyAnswers(o Observation) []Answer {
 	answers := slices.Clone(o.Answers)
 	slices.SortStableFunc(answers, func(a, b Answer) int { return cmp.Compare(a.Endpoint, b.Endpoint) })
-	for i := range answers {
+	for i, a := range answers {
 		for _, l := range o.Lists {
+			if a.Wanted != 0 && a.Wanted != l.From && !a.Answered() {
+				continue // The list came over the connection of a configured endpoint with the same URL.
+			}
 			if l.From != 0 && l.Endpoint == answers[i].Endpoint && answers[i].Identity().Member == 0 {
 				answers[i].Read.From = Identity{l.Cluster, l.From}
 			}

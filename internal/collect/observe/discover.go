@@ -34,6 +34,7 @@ type searchState struct {
 	// member has responded.
 	failure *cluster.Failure
 	down    bool      // the member did not respond to the last attempt
+	astray  bool      // another member responded to it
 	running bool      // a background search is in progress
 	ended   time.Time // when the last background search ended
 }
@@ -47,7 +48,8 @@ func (s *searchState) record(a cluster.Answer) {
 	}
 
 	f := a.StatusFailure
-	s.down = f != nil && (f.Reason.Down() || f.Reason.TLS() || f.Reason == cluster.ReasonWrongMember)
+	s.astray = f != nil && f.Reason == cluster.ReasonWrongMember
+	s.down = f != nil && (f.Reason.Down() || f.Reason.TLS() || s.astray)
 }
 
 func (e *endpoint) searchResult() searchState {

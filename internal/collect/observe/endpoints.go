@@ -166,6 +166,9 @@ func (o *Observer) updateFromRound(r *round, v cluster.Verdict) {
 		o.returnToAdvertiser(q.endpoint, q.answer, r.start)
 		if q.endpoint.Advertised {
 			o.searches[memberURL{q.endpoint.expectedMember, q.endpoint.URL}] = q.endpoint.searchResult()
+		} else if id := q.answer.Identity().Member; id != 0 && id == advertiser(o.list, q.endpoint.URL) {
+			// If a wrong DNS answer makes the endpoint look like a load balancer, the URL is still known to be reachable.
+			o.searches[memberURL{id, q.endpoint.URL}] = searchState{found: true}
 		}
 	}
 

@@ -38,6 +38,7 @@ func (o *Observer) checkRoute(ctx context.Context, e *endpoint) {
 	o.mu.Unlock()
 	due, balanced := e.beginRouteCheck(list)
 	if !due {
+		e.leaveWrongMember()
 		return
 	}
 
@@ -85,6 +86,18 @@ func (o *Observer) checkRoute(ctx context.Context, e *endpoint) {
 		e.recordMixedRoute(reached, list)
 	case dedicated, hasQuorum: // Without a quorum, a load balancer may have only one member left.
 		e.recordSteadyRoute(target, dedicated)
+	}
+}
+
+// leaveWrongMember closes a discovered endpoint's connection to another member, even if no new one can be opened.
+// It would hide that the expected member is down.
+func (e *endpoint) leaveWrongMember() {
+	e.mu.Lock()
+	astray := e.Advertised && e.search.astray
+	e.mu.Unlock()
+
+	if astray && e.Connected() {
+		e.Reconnect()
 	}
 }
 

@@ -21,6 +21,24 @@ func TestKeyCountIsWatchedBehindLoadBalancer(t *testing.T) {
 	})
 }
 
+// The wrong answer makes the endpoint look like a load balancer, and its connections outlast the answer.
+func TestMemberThatStopsAfterWrongDNSAnswerIsDown(t *testing.T) {
+	t.Parallel()
+	simulated.Run(t, func(t *testing.T) {
+		w := newWorld(t, worldLayout{discovers: true}, suite.Random(t))
+		w.skip(time.Minute)
+		mend := w.misdirect(w.endpointOf(0), w.neighbourOf(0))
+		w.skip(2 * time.Minute)
+
+		w.etcd.stop(0)
+		mend()
+		w.skip(3 * time.Minute)
+		if up, known := w.old.scrape("10")["etcd_monitor_member_up{member=fake-0}"]; !known || up != 0 {
+			t.Errorf("member_up is %v (known: %t), want 0", up, known)
+		}
+	})
+}
+
 // The alert waits for an hour, so it never fires if the date alternates between those of the members.
 func TestLoadBalancerShowsCertificateThatExpiresFirst(t *testing.T) {
 	t.Parallel()
