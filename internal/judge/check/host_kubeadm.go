@@ -11,11 +11,18 @@ import (
 
 const kubeadmPKI = "/etc/kubernetes/pki/etcd/"
 
+// kubeadmIssuers has the command for each certificate. They are written out so that a test can give them to kubeadm.
+var kubeadmIssuers = map[string]string{
+	"server": "kubeadm init phase certs etcd-server",
+	"peer":   "kubeadm init phase certs etcd-peer",
+}
+
 // issueWithKubeadm returns the step that replaces a certificate and its key, given either of the two. It returns
 // nil unless kubeadm manages that file. `kubeadm certs renew` would keep wrong addresses, and needs the old file.
 func (in *inspection) issueWithKubeadm(file host.File) []display.Step {
 	name := strings.TrimSuffix(strings.TrimPrefix(file.OnHost, kubeadmPKI), path.Ext(file.OnHost))
-	if in.Site.Name != platform.Kubeadm || (name != "server" && name != "peer") {
+	issue, managed := kubeadmIssuers[name]
+	if in.Site.Name != platform.Kubeadm || !managed {
 		return nil
 	}
 
@@ -24,5 +31,5 @@ func (in *inspection) issueWithKubeadm(file host.File) []display.Step {
 		"If the member uses others, give kubeadm the node's configuration with `--config=FILE`:", display.OneCommand(
 		"set -e", "cd "+kubeadmPKI, "ls ca.key", "old=$(mktemp -d old.XXXX)",
 		"for f in "+name+".crt "+name+".key; do [ ! -e $f ] || mv $f $old; done",
-		"kubeadm init phase certs etcd-"+name+" || { mv $old/* .; exit 1; }"))
+		issue+" || { mv $old/* .; exit 1; }"))
 }
