@@ -96,9 +96,9 @@ func (c *Cluster) Close() {
 	c.observer.Close()
 }
 
-// Observe queries all members of the cluster. If the cluster is down or a started member has not been
-// reached, it keeps trying for up to discoveryTimeout, because some members can be found only through the
-// member list.
+// Observe queries all members of the cluster. If the cluster is down, its member list is late or a started
+// member has not been reached, it keeps trying for up to discoveryTimeout, because some members can be found
+// only through the member list.
 func (c *Cluster) Observe(ctx context.Context) (Facts, error) {
 	end := time.Now().Add(discoveryTimeout)
 	for {
@@ -107,7 +107,9 @@ func (c *Cluster) Observe(ctx context.Context) (Facts, error) {
 		if err != nil {
 			return f, err
 		}
-		if f.Up && !unseen || time.Now().After(end) {
+
+		complete := f.Up && !unseen && !f.memberListTimedOut()
+		if complete || time.Now().After(end) {
 			return c.confirmRevisions(ctx, f)
 		}
 		if !background.Sleep(ctx, pollInterval) {

@@ -145,6 +145,13 @@ func (f *Facts) checkStateAllows(o Operation) error {
 
 var errNoLeader = errors.New("the leader is unknown: repeat the command when the election is over")
 
+// memberListTimedOut reports whether a cluster with a quorum was too slow to list its members.
+func (f *Facts) memberListTimedOut() bool {
+	return cluster.IsTrue(f.HasQuorum) && slices.ContainsFunc(f.BlindSpots, func(b cluster.BlindSpot) bool {
+		return b.Subject == cluster.SubjectMembers && b.Reason == cluster.ReasonTimeout
+	})
+}
+
 // checkOperable returns an error if nothing at all may be changed in this cluster.
 func (f *Facts) checkOperable() error {
 	switch {
@@ -158,6 +165,8 @@ func (f *Facts) checkOperable() error {
 		return f.refusedFor(check.QuorumLost, "the cluster has lost its quorum")
 	case !f.HasQuorum.OK:
 		return f.refusedFor(check.QuorumUnknown, f.PrependFailures(fmt.Sprintf("it is unknown whether the cluster has a quorum (%s)", f.QuorumUnknown)))
+	case f.memberListTimedOut():
+		return errors.New("cannot confirm the member list: the request for it timed out")
 	case !f.Voters.OK || !f.QuorumSize.OK || !cluster.IsFalse(f.MembershipStale):
 		return errors.New("cannot confirm the member list: specify the endpoint of a voting member and a user with permission to list members")
 	case f.Leader.Leader == 0:
