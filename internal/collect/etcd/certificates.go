@@ -70,10 +70,26 @@ func (p presented) followedBy(chain []cluster.Certificate, now time.Time) presen
 		return next
 	}
 
-	if earlier := p.soonest[0]; earlier.Subject == chain[0].Subject && earlier.NotAfter.Before(chain[0].NotAfter) {
+	if expiresBeforeNamesake(p.soonest[0], chain[0]) {
 		next.soonest, next.soonestAt = p.soonest, p.soonestAt
 	}
 	return next
+}
+
+// withEarliestExpiry returns the last chain with the earliest recent expiry of each subject. Only the dates
+// are taken from the older chain, which would otherwise hide a renewal with the wrong name, usage or CA.
+func (p presented) withEarliestExpiry() []cluster.Certificate {
+	chain := slices.Clone(p.chain)
+	for i := range min(len(chain), len(p.soonest)) {
+		if earlier := p.soonest[i]; expiresBeforeNamesake(earlier, chain[i]) {
+			chain[i].NotAfter = earlier.NotAfter
+		}
+	}
+	return chain
+}
+
+func expiresBeforeNamesake(a, b cluster.Certificate) bool {
+	return a.Subject == b.Subject && a.NotAfter.Before(b.NotAfter)
 }
 
 // fresh reports whether a peer's certificates need no check yet.
@@ -153,7 +169,7 @@ func certificateOf(x *x509.Certificate, c cluster.Certificate) cluster.Certifica
 // several with the same subject, only the one that expires next is returned. An expired
 // one is returned only if it has no valid successor.
 //
-// For the URLs in balancers, it returns the recent certificate that expires first. The date would otherwise
+// For the URLs in balancers, it reports the earliest of the recent expiry dates. The date would otherwise
 // alternate between those of the members, and keep resetting the alert.
 func (d *Dialer) Certificates(balancers ...string) []cluster.Certificate {
 	certs := &d.trust.certificates
@@ -162,7 +178,7 @@ func (d *Dialer) Certificates(balancers ...string) []cluster.Certificate {
 	for url, p := range certs.byEndpoint {
 		chain := p.chain
 		if slices.Contains(balancers, url) {
-			chain = p.soonest
+			chain = p.withEarliestExpiry()
 		}
 		all = append(all, chain...)
 	}

@@ -66,6 +66,21 @@ func writeNamesakes(t *testing.T, file string, all ...namesake) {
 	etcdtest.OK(t, os.WriteFile(file, text, 0o600))
 }
 
+func TestOldCertificateDoesNotHideFaultyRenewalBehindLoadBalancer(t *testing.T) {
+	const host, url = "localhost", "https://localhost:1"
+	old := &x509.Certificate{NotAfter: time.Now().AddDate(0, 0, 7), DNSNames: []string{host}}
+	renewed := &x509.Certificate{NotAfter: time.Now().AddDate(1, 0, 0)}
+
+	d := dialerWith(t, Options{})
+	d.trust.record(url, "server", host, []*x509.Certificate{old})
+	d.trust.record(url, "server", host, []*x509.Certificate{renewed})
+
+	got := d.Certificates(url)
+	if len(got) != 1 || got[0].MissingName != host || !got[0].NotAfter.Equal(old.NotAfter) {
+		t.Errorf("got %+v, want the old expiry and the missing name", got)
+	}
+}
+
 func TestCertificateInUseIsChosenAmongNamesakes(t *testing.T) {
 	for _, test := range []struct {
 		name     string
