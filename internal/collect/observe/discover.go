@@ -29,7 +29,8 @@ const searchInterval = 5 * time.Second
 
 // searchState tracks the attempts to reach a member at an advertised address.
 type searchState struct {
-	found bool // the member has responded here
+	found      bool // the member has responded here
+	configured bool // it has done so only through a configured endpoint
 	// failure is the error from the last attempt. It is nil before the first attempt and once the
 	// member has responded.
 	failure *cluster.Failure
@@ -56,6 +57,28 @@ func (e *endpoint) searchResult() searchState {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return searchState{found: e.search.found, failure: e.search.failure}
+}
+
+// recordReachable records that a member has responded at a configured endpoint, if it advertises that URL.
+// Its failures there then count even if a wrong DNS answer makes the endpoint look like a load balancer.
+// The caller must hold o.mu.
+func (o *Observer) recordReachable(e *endpoint, id cluster.ID) {
+	key := memberURL{id, e.URL}
+	if id == 0 || e.retired || o.searches[key].found {
+		return
+	}
+
+	if id == advertiser(o.list, e.URL) {
+		o.searches[key] = searchState{found: true, configured: true}
+	}
+}
+
+// forgetUnconfigured undoes recordReachable for all but the given URLs. An endpoint may have been removed
+// because direct access has ended, so a failure there says nothing about the member. The caller must hold o.mu.
+func (o *Observer) forgetUnconfigured(urls []string) {
+	maps.DeleteFunc(o.searches, func(key memberURL, s searchState) bool {
+		return s.configured && !slices.Contains(urls, key.url)
+	})
 }
 
 // searchMembers starts background retries for members that have not responded at their advertised

@@ -103,6 +103,7 @@ func (o *Observer) SetEndpoints(urls []string) error {
 		}
 	}
 	o.endpoints = next
+	o.forgetUnconfigured(urls)
 	return nil
 }
 
@@ -166,9 +167,8 @@ func (o *Observer) updateFromRound(r *round, v cluster.Verdict) {
 		o.returnToAdvertiser(q.endpoint, q.answer, r.start)
 		if q.endpoint.Advertised {
 			o.searches[memberURL{q.endpoint.expectedMember, q.endpoint.URL}] = q.endpoint.searchResult()
-		} else if id := q.answer.Identity().Member; id != 0 && id == advertiser(o.list, q.endpoint.URL) {
-			// If a wrong DNS answer makes the endpoint look like a load balancer, the URL is still known to be reachable.
-			o.searches[memberURL{id, q.endpoint.URL}] = searchState{found: true}
+		} else {
+			o.recordReachable(q.endpoint, q.answer.Identity().Member)
 		}
 	}
 

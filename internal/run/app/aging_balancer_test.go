@@ -39,6 +39,31 @@ func TestMemberThatStopsAfterWrongDNSAnswerIsDown(t *testing.T) {
 	})
 }
 
+func TestMembersAreNotDownAfterMovingBehindLoadBalancer(t *testing.T) {
+	t.Parallel()
+	simulated.Run(t, func(t *testing.T) {
+		w := newWorld(t, worldLayout{discovers: true, targetsFile: true}, suite.Random(t))
+		w.skip(time.Minute)
+		for _, url := range w.etcd.urls {
+			w.misdirect(url, "http://127.0.0.1:1")
+		}
+		w.skip(time.Minute)
+
+		w.reconfigure(func() { w.cluster.Endpoints = []string{w.newAlias(w.etcd.urls...)} })
+		w.skip(3 * time.Minute)
+
+		metrics := w.old.scrape("10")
+		if metrics["etcd_monitor_cluster_up"] != 1 {
+			t.Fatal("the load balancer is not used")
+		}
+		for series, up := range metrics {
+			if strings.HasPrefix(series, "etcd_monitor_member_up{") && up == 0 {
+				t.Errorf("%s is 0, although the member is running", series)
+			}
+		}
+	})
+}
+
 // The alert waits for an hour, so it never fires if the date alternates between those of the members.
 func TestLoadBalancerShowsCertificateThatExpiresFirst(t *testing.T) {
 	t.Parallel()
