@@ -234,13 +234,19 @@ func (o *Observer) configuredElsewhere(e *endpoint, id cluster.Identity) bool {
 // nobody responds there. If another member did so before, the likely cause is an outdated DNS record. This cannot
 // wait for checkRoute, because the quorum may be lost by now. The caller must hold o.mu.
 func (o *Observer) returnToAdvertiser(e *endpoint, a cluster.Answer, at time.Time) {
-	owner, last := advertiser(o.peers, e.URL), e.lastIdentity()
-	down := !a.Answered() && a.StatusFailure != nil && a.StatusFailure.Reason.Down()
-	ownerResponded := a.Identity().Member == owner && (a.Read.From.Member == 0 || a.Read.From.Member == owner)
-	if owner == 0 || last.Member == owner || !down && !ownerResponded {
+	last := e.lastIdentity()
+	lastMember := cluster.FindMember(o.peers, last.Member)
+	if lastMember.Advertises(e.URL) {
 		return
 	}
-	duplicate := cluster.FindMember(o.peers, last.Member).ID != 0 && o.configuredElsewhere(e, last)
+
+	owner := advertiser(o.peers, e.URL)
+	down := !a.Answered() && a.StatusFailure != nil && a.StatusFailure.Reason.Down()
+	ownerResponded := a.Identity().Member == owner && (a.Read.From.Member == 0 || a.Read.From.Member == owner)
+	if owner == 0 || !down && !ownerResponded {
+		return
+	}
+	duplicate := lastMember.ID != 0 && o.configuredElsewhere(e, last)
 
 	e.mu.Lock()
 	defer e.mu.Unlock()
