@@ -20,7 +20,7 @@ func MarkDamaged(ctx context.Context, r *Record, file string, reason error) erro
 	}
 
 	head := ""
-	if IsBlankTail(tail) {
+	if IsBlankTail(tail) || r.Copied {
 		head, _ = readHead(ctx, at, f) // The damage may be that the file is unreadable, which must still be recorded.
 	}
 

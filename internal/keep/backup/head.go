@@ -21,6 +21,8 @@ func (e fileEnds) mayEqual(other fileEnds) bool {
 	return agree(e.head, other.head) && agree(e.tail, other.tail)
 }
 
+func (r Record) hasHead() bool { return r.Head != "" || r.DamagedHead != "" }
+
 // needsHead reports whether only the head can show if the record describes a file with this tail.
 func (r Record) needsHead(tail string) bool {
 	return r.Head != "" && r.Tail == tail || r.DamagedHead != "" && r.DamagedTail == tail

@@ -235,6 +235,11 @@ func (f *Finder) entryWithTail(ctx context.Context, backend Backend, file File, 
 		return j, nil
 	}
 
+	if r.hasHead() { // Reading a head unpacks the file; see classify.
+		f.unpackMu.Lock()
+		defer f.unpackMu.Unlock()
+	}
+
 	j.verdict = verdict{}
 	var err error
 	j.ends, err = r.readEnds(ctx, backend, file)
