@@ -58,31 +58,40 @@ type presented struct {
 	chain  []cluster.Certificate
 	missed bool // a later handshake has shown none
 
-	// soonest is the recent chain for the same subject that expires first, and soonestAt is when it was last seen.
-	soonest   []cluster.Certificate
-	soonestAt time.Time
+	// sooner are the chains of the last balancerMemory that expire before those presented after them.
+	sooner []sighting
+}
+
+// A sighting is a chain and when it was last presented.
+type sighting struct {
+	at    time.Time
+	chain []cluster.Certificate
 }
 
 // followedBy returns the state after a handshake that has shown the chain.
 func (p presented) followedBy(chain []cluster.Certificate, now time.Time) presented {
-	next := presented{at: now, chain: chain, soonest: chain, soonestAt: now}
-	if len(chain) == 0 || len(p.soonest) == 0 || now.Sub(p.soonestAt) >= balancerMemory {
+	next := presented{at: now, chain: chain}
+	if len(chain) == 0 || len(p.chain) == 0 {
 		return next
 	}
 
-	if expiresBeforeNamesake(p.soonest[0], chain[0]) {
-		next.soonest, next.soonestAt = p.soonest, p.soonestAt
+	for _, s := range append(p.sooner, sighting{at: p.at, chain: p.chain}) {
+		if now.Sub(s.at) < balancerMemory && expiresBeforeNamesake(s.chain[0], chain[0]) {
+			next.sooner = append(next.sooner, s)
+		}
 	}
 	return next
 }
 
 // withEarliestExpiry returns the last chain with the earliest recent expiry of each subject. Only the dates
-// are taken from the older chain, which would otherwise hide a renewal with the wrong name, usage or CA.
+// are taken from older chains, which would otherwise hide a renewal with the wrong name, usage or CA.
 func (p presented) withEarliestExpiry() []cluster.Certificate {
 	chain := slices.Clone(p.chain)
-	for i := range min(len(chain), len(p.soonest)) {
-		if earlier := p.soonest[i]; expiresBeforeNamesake(earlier, chain[i]) {
-			chain[i].NotAfter = earlier.NotAfter
+	for _, s := range p.sooner {
+		for i := range min(len(chain), len(s.chain)) {
+			if expiresBeforeNamesake(s.chain[i], chain[i]) {
+				chain[i].NotAfter = s.chain[i].NotAfter
+			}
 		}
 	}
 	return chain

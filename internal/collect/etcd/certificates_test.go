@@ -81,6 +81,32 @@ func TestOldCertificateDoesNotHideFaultyRenewalBehindLoadBalancer(t *testing.T) 
 	}
 }
 
+func TestRenewalOfOneMemberDoesNotHideAnotherBehindLoadBalancer(t *testing.T) {
+	simulated.Run(t, func(t *testing.T) {
+		const host, url = "localhost", "https://localhost:1"
+		start := time.Now()
+		first, second, renewed := start.AddDate(0, 0, 7), start.AddDate(0, 0, 8), start.AddDate(1, 0, 0)
+
+		d := dialerWith(t, Options{})
+		for _, step := range []struct {
+			at              time.Duration
+			presented, want time.Time
+		}{
+			{at: 0, presented: first, want: first},
+			{at: 9 * time.Minute, presented: second, want: first},
+			{at: 10 * time.Minute, presented: renewed, want: second},
+			{at: 19 * time.Minute, presented: renewed, want: renewed},
+		} {
+			time.Sleep(time.Until(start.Add(step.at)))
+			d.trust.record(url, "server", host, []*x509.Certificate{{NotAfter: step.presented}})
+
+			if got := d.Certificates(url); len(got) != 1 || !got[0].NotAfter.Equal(step.want) {
+				t.Errorf("after %v: got %+v, want the expiry %v", step.at, got, step.want)
+			}
+		}
+	})
+}
+
 func TestCertificateInUseIsChosenAmongNamesakes(t *testing.T) {
 	for _, test := range []struct {
 		name     string
