@@ -367,3 +367,20 @@ func TestBenchmarkWarnsAboutConfiguredTargetThatItCannotJudge(t *testing.T) {
 		}
 	}
 }
+
+func TestServeWarnsAboutConfiguredTargetThatItsScheduleCannotJudge(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "config.yml")
+	etcdtest.OK(t, os.WriteFile(file, []byte("benchmark: {slo: {enforce: true, read_throughput: 5}}\n"), 0o600))
+
+	for flags, warns := range map[string]bool{
+		"--benchmark-enabled --benchmark-type=write": true,
+		"--benchmark-enabled --benchmark-type=mixed": false,
+		// The file also serves the benchmark command, whose workload is not known here.
+		"--benchmark-type=write": false,
+	} {
+		code, out, errs := commandLine(t.Context(), "check config "+flags, file)
+		if code != 0 || strings.Contains(out+errs, "read_throughput: has no effect") != warns {
+			t.Errorf("%s: exit code %d: %s%s", flags, code, out, errs)
+		}
+	}
+}

@@ -19,6 +19,7 @@ import (
 	"github.com/prometheus/exporter-toolkit/web"
 	"github.com/prometheus/exporter-toolkit/web/kingpinflag"
 
+	"github.com/etcd-monitor/etcd-monitor/benchmark"
 	"github.com/etcd-monitor/etcd-monitor/collector"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/logging"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
@@ -195,6 +196,10 @@ func (f *serveFlags) noEffectWarnings(c *config.File) []config.Warning {
 		// API, or the config package already checks them.
 		cli.NoEffectRule{When: !c.Export(), Flags: "collector.* !collector.digest !collector.hash* !collector.probes !collector.timeout", Why: "features.prometheus_export is false"},
 	)
+
+	if c.Benchmark().Enabled {
+		warnings = append(warnings, unjudgedTargets(c, benchmark.FromConfig(c.Benchmark()))...)
+	}
 
 	const variable = "ETCD_MONITOR_WEB_LISTEN_ADDRESS"
 	if _, source := c.ListenAddress(); os.Getenv(variable) != "" && !f.listenAddressSet && source != config.Default {
