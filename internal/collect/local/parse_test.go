@@ -84,6 +84,7 @@ func FuzzDefinitions(f *testing.F) {
 	f.Add("A=\"1\n\\\n'\nexport ETCD_B=2")
 	f.Add("command: [etcd, --name=$(A)]\nenv: [{name: A, value: 1}]\nvolumeMounts: [{name: a}]\n")
 	f.Add("0100007F:094B")
+	f.Add("[Service]\nExecStart=etcd \\\n$")
 
 	f.Fuzz(func(t *testing.T, text string) {
 		if strings.Contains(text, "EnvironmentFile") {

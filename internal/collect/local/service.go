@@ -127,7 +127,11 @@ func (s *service) readCommand(written []host.Word) {
 		case strings.Contains(s.execPrefixes, ":"):
 			s.command = append(s.command, w)
 		case whole && !strings.HasPrefix(name, "{") && !strings.HasPrefix(name, "$"):
-			s.command = append(s.command, splitWords(s.env.resolveVariable(name, variableName.MatchString(name)))...)
+			value := s.env.resolveVariable(name, variableName.MatchString(name))
+			if value.Origin.File == "" { // An unknown variable has no definition to point to.
+				value.Origin = w.Origin
+			}
+			s.command = append(s.command, splitWords(value)...)
 		default:
 			s.command = append(s.command, s.env.expand(w, unitVariableRef))
 		}
