@@ -69,6 +69,7 @@ func TestParseInvalidEndpoints(t *testing.T) {
 		{"a query", "http://etcd-0:2379?x=1", "only a host and a port"},
 		{"a fragment", "http://etcd-0:2379#x", "only a host and a port"},
 		{"a socket without a path", "unix://", "the socket path is missing"},
+		{"a space before a final slash", "unix:/run/a /", "the socket path ends with a space"},
 		{"another scheme", "ftp://etcd-0:2379", `scheme "ftp"`},
 		{"a space within", "etcd 0:2379", "etcd 0:2379"},
 		{"a control character", "etcd\x000:2379", "is not a URL"},
