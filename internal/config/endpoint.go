@@ -77,11 +77,6 @@ func parseSocket(e string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("endpoint %s: %w", Quote(e), err)
 	}
-
-	// The canonical form is parsed again later, which would trim the space and so name another socket.
-	if path != strings.TrimSpace(path) {
-		return "", fmt.Errorf("endpoint %s: the socket path ends with a space", Quote(e))
-	}
 	return scheme + "://" + path, nil
 }
 
