@@ -375,6 +375,8 @@ func TestServeWarnsAboutConfiguredTargetThatItsScheduleCannotJudge(t *testing.T)
 	for flags, warns := range map[string]bool{
 		"--benchmark-enabled --benchmark-type=write": true,
 		"--benchmark-enabled --benchmark-type=mixed": false,
+		// The API can start a benchmark of any type.
+		"--benchmark-enabled --benchmark-type=write --web.enable-admin-api": false,
 		// The file also serves the benchmark command, whose workload is not known here.
 		"--benchmark-type=write": false,
 	} {
