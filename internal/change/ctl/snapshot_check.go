@@ -112,6 +112,9 @@ func (s *snapshotCheck) check(ctx context.Context, backend backup.Backend, name,
 			s.warn("cannot remove the records of deleted backups: " + err.Error())
 		}
 	}
+	if errors.Is(failure, snapshot.ErrRecordMismatch) {
+		return fmt.Errorf("%w: if this is the right backup, remove %s", failure, backup.RecordPath(ctx, backend, name))
+	}
 	if failure != nil {
 		return failure
 	}

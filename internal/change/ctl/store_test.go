@@ -229,3 +229,46 @@ func TestBackupMessagesMatchObjectStoreBehaviour(t *testing.T) {
 	run(true, "etcdutl snapshot restore other.db", "restore", "s3://etcd/east/other.db")
 	run(false, "or it does not exist", "check", "s3://etcd/east/none.db")
 }
+
+// The upgrade notes tell users to remove the record that the error names, so it must name the real one.
+func TestCheckOfReplacedBackupNamesRecordToRemove(t *testing.T) {
+	suite.Integration(t)
+	l, other := newStoreLab(t), newStoreLab(t)
+	first, second := l.objects[l.older], other.objects[other.older]
+	store := s3test.NewMemory(nil)
+	server := httptest.NewServer(store)
+	defer server.Close()
+
+	for file, place := range map[string]struct {
+		write  func(content []byte)
+		remove func(record string)
+	}{
+		"s3://etcd/nightly.db": {
+			write: func(content []byte) { store.Set("nightly.db", content) },
+			remove: func(record string) {
+				request := httptest.NewRequestWithContext(t.Context(), http.MethodDelete, strings.TrimPrefix(record, "s3:/"), nil)
+				store.ServeHTTP(httptest.NewRecorder(), request)
+			},
+		},
+		"nightly.db": {
+			write:  func(content []byte) { etcdtest.OK(t, os.WriteFile("nightly.db", content, 0o600)) },
+			remove: func(record string) { etcdtest.OK(t, os.Remove(record)) },
+		},
+	} {
+		place.write(first)
+		_, err := l.snapshot(t.Context(), t, server.URL, "check", file)
+		etcdtest.OK(t, err)
+
+		place.write(second)
+		out, err := l.snapshot(t.Context(), t, server.URL, "check", file)
+		_, record, advised := strings.Cut(strings.TrimSpace(out), "if this is the right backup, remove ")
+		if err == nil || !advised {
+			t.Fatalf("%s: the replacement was not reported: %s", file, out)
+		}
+
+		place.remove(record)
+		if _, err := l.snapshot(t.Context(), t, server.URL, "check", file); err != nil {
+			t.Errorf("%s: the check still fails after removing %s: %v", file, record, err)
+		}
+	}
+}

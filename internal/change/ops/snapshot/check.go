@@ -11,6 +11,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
+// ErrRecordMismatch means that a backup is not the file that its record describes. The caller must name the
+// record, because the file that is checked may be a temporary copy.
+var ErrRecordMismatch = errors.New("does not match the checksum in its backup record")
+
 // Check tests an existing backup by restoring it, and returns its updated record. A compressed or archived
 // backup is first unpacked under the directory work.
 //
@@ -56,9 +60,7 @@ func check(ctx context.Context, r *backup.Record, file, work string, minFree int
 	}
 	r.Replaces = nil
 	if !c.DescribedBy(*r) {
-		at, name := backup.Of(file)
-		return fmt.Errorf("%s does not match the checksum in its backup record: if this is the right backup, remove %s",
-			file, backup.RecordPath(ctx, at, name))
+		return fmt.Errorf("%s %w", file, ErrRecordMismatch)
 	}
 
 	r.SHA256, r.Size, r.Copied = c.SHA256, c.Size, c.Copied
