@@ -93,6 +93,34 @@ func TestLongBackendCommitsAreBlamedOnDisk(t *testing.T) {
 	}
 }
 
+// A pause of the process sometimes falls into a commit. The counts are those of real members at the edges of
+// both causes, from TestSoakDiagnoseAndExplainIdentifyEveryCause.
+func TestDiskIsBlamedOnlyIfEnoughRequestsWaitedForCommits(t *testing.T) {
+	for name, c := range map[string]struct {
+		slow, inDatabase int
+		want             string
+	}{
+		"a throttled 3.7 leader":      {slow: 37, inDatabase: 13, want: "unknown"},
+		"a throttled 3.6 leader":      {slow: 38, inDatabase: 14, want: "unknown"},
+		"a follower with 70 ms syncs": {slow: 62, inDatabase: 28, want: "disk"},
+	} {
+		var log strings.Builder
+		for i := range c.slow {
+			second, key := float64(i)/4, fmt.Sprintf("/key/%d", i)
+			if i < c.inDatabase {
+				request := fmt.Sprintf("header:<> put:<key:%q >", key)
+				log.WriteString(line(second, "warn", "apply request took too long", fmt.Sprintf(`,"took":"200ms","request":%q,"response":"size:4"`, request)))
+			} else {
+				log.WriteString(slowRead(second, key, 200*time.Millisecond, 9))
+			}
+		}
+
+		if got := kinds(explain(t, log.String())); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
 func TestRecordedStartupFailuresAreClassified(t *testing.T) {
 	want := map[string]string{
 		"address": "address_in_use", "bootstrapped": "already_bootstrapped", "certificate": "certificate_files", "db": "corrupt_database",

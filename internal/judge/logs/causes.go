@@ -198,9 +198,12 @@ func outlastsCompactions(s, _ *symptoms) bool {
 
 // waitedForManyCommits reports whether many small requests were delayed by backend commits. During a commit,
 // writes cannot be applied and reads wait for a lock. In contrast, a process that is paused at random incurs
-// only a small fraction of its delays in those steps.
+// fewer of its delays in those steps. On real members, that share was at most 37 % with a throttled process,
+// and 38 to 78 % with syncs that took 70 to 600 ms.
 func waitedForManyCommits(s, _ *symptoms) bool {
-	return s.slowApplies.n >= 3 && 3*s.delayedInStore() >= s.slowRequests.n && 5*s.cpuWaits.n < s.delayedInStore()
+	const minShare = 0.4
+	share := float64(s.delayedInStore()) / float64(s.slowRequests.n)
+	return s.slowApplies.n >= 3 && share >= minShare && 5*s.cpuWaits.n < s.delayedInStore()
 }
 
 // waitedForOneLongCommit reports whether a single delayed write blocked all the reads behind it.
