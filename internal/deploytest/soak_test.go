@@ -31,8 +31,8 @@ const scrapes = "global: {scrape_interval: 15s, scrape_timeout: 10s, evaluation_
 // Then it updates the pods one by one, like a DaemonSet. That must not cause
 // alerts or gaps in the metrics either.
 func TestSoakHealthyClusterFiresNoAlerts(t *testing.T) {
-	// Prometheus can take a whole evaluation interval to evaluate a rule for the first time.
-	quiet := max(suite.SoakFor(t, 30*time.Minute), time.Minute)
+	// Prometheus writes ALERTS only from its third evaluation on, once it has restored the alerts' state.
+	quiet := max(suite.SoakFor(t, 30*time.Minute), 2*time.Minute)
 	const settle = 30 * time.Second // minReadySeconds
 	options := secured()
 	options.Fsync = true
