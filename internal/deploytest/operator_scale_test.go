@@ -54,6 +54,8 @@ func (k *controlPlane) scales(t *testing.T) {
 	good := map[string]string{"ca.crt": string(read(t, c.CA().File)), "tls.crt": string(read(t, c.ClientCert().CertFile)), "tls.key": string(read(t, c.ClientCert().KeyFile))}
 
 	values := []string{"--namespace=monitoring", "--set=preset=external", "--set=operator.enabled=true", "--set=operator.namespaces={many}"}
+	// All objects name the same member, which cannot render its metrics for 900 readers on a small machine.
+	values = append(values, "--set=extraArgs={--no-collector.digest}")
 	k.kubectl(t, "create", "namespace", "many")
 	k.helm(t, append([]string{"install", "etcd-monitor", chart, "--create-namespace"}, values...)...)
 	k.kubectl(t, "wait", "--for=condition=Established", "--timeout=1m", "customresourcedefinitions", "etcdclusters.etcd.clay.io")
@@ -63,7 +65,7 @@ func (k *controlPlane) scales(t *testing.T) {
 	for i := range 1000 {
 		name := fmt.Sprintf("c%03d", i)
 		one := tenant{name: name, endpoint: c.Member(0).ClientURL(), secretName: name, secret: maps.Clone(good)}
-		want[name] = "True In etcd-monitor"
+		want[name] = "True The cluster is monitored under the name many/" + name
 		if i%10 == 5 {
 			mistake := mistakes[i/10%len(mistakes)]
 			mistake.make(&one)
@@ -88,7 +90,9 @@ func (k *controlPlane) scales(t *testing.T) {
 
 			missing := maps.Clone(want)
 			for line := range strings.Lines(k.get(t, monitored, "etcdclusters", "--namespace=many")) {
-				if name, condition, _ := strings.Cut(line, "="); strings.Contains(condition, want[name]) {
+				name, condition, _ := strings.Cut(line, "=")
+				missing[name] = fmt.Sprintf("%q lacks %q", condition, want[name])
+				if strings.Contains(condition, want[name]) {
 					delete(missing, name)
 				}
 			}
@@ -106,7 +110,7 @@ func (k *controlPlane) scales(t *testing.T) {
 	p.has(t, time.Minute, "/metrics", `etcd_monitor_cluster_has_quorum{cluster="many/c999"} 1`, true)
 
 	k.kubectl(t, "patch", "etcdcluster", "c085", "--namespace=many", "--type=merge", fmt.Sprintf(`--patch={"spec": {"endpoints": [%q]}}`, c.Member(0).ClientURL()))
-	want["c085"] = want["c000"]
+	want["c085"] = "True The cluster is monitored under the name many/c085"
 	within(30*time.Second, "a changed object", "c085")
 
 	k.kubectl(t, "patch", "secret", "c500", "--namespace=many", `--patch={"stringData": {"ca.crt": "no certificate"}}`)
