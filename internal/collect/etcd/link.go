@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net"
 	"net/http"
+	"net/netip"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -50,7 +51,14 @@ type link struct {
 }
 
 func newLink(a Address) *link {
-	return &link{address: a, began: time.Now(), resolving: true, tried: make(chan struct{}), gone: make(chan struct{})}
+	return &link{address: a, began: time.Now(), resolving: hasHostName(a.URL), tried: make(chan struct{}), gone: make(chan struct{})}
+}
+
+// hasHostName reports whether an endpoint has a name to resolve, as opposed to an IP address or a socket.
+func hasHostName(endpoint string) bool {
+	network, address := Network(endpoint)
+	_, err := netip.ParseAddrPort(address)
+	return network == "tcp" && err != nil
 }
 
 // open connects, within timeout. If that fails, the link is gone when open
