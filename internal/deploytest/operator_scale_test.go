@@ -54,8 +54,6 @@ func (k *controlPlane) scales(t *testing.T) {
 	good := map[string]string{"ca.crt": string(read(t, c.CA().File)), "tls.crt": string(read(t, c.ClientCert().CertFile)), "tls.key": string(read(t, c.ClientCert().KeyFile))}
 
 	values := []string{"--namespace=monitoring", "--set=preset=external", "--set=operator.enabled=true", "--set=operator.namespaces={many}"}
-	// All objects name the same member, which cannot render its metrics for 900 readers on a small machine.
-	values = append(values, "--set=extraArgs={--no-collector.digest}")
 	k.kubectl(t, "create", "namespace", "many")
 	k.helm(t, append([]string{"install", "etcd-monitor", chart, "--create-namespace"}, values...)...)
 	k.kubectl(t, "wait", "--for=condition=Established", "--timeout=1m", "customresourcedefinitions", "etcdclusters.etcd.clay.io")
