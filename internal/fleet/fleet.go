@@ -115,6 +115,7 @@ type Probe struct {
 type Fleet struct {
 	opts             Options
 	fetchSlots       chan struct{} // limits concurrent fetches of members' metrics
+	slowFetchSlots   chan struct{} // limits those from members that answer slowly
 	historyLoadSlots chan struct{} // limits concurrent history loads from the archive
 	size             fleetSize     // members of all clusters together
 	pauses           background.Pauses
@@ -142,8 +143,9 @@ func New(o Options) *Fleet {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	return &Fleet{
-		opts: o, fetchSlots: make(chan struct{}, maxFetches), historyLoadSlots: make(chan struct{}, maxHistoryLoads),
-		baseCtx: ctx, cancel: cancel, handshakes: etcd.NewHandshakeLimiter(),
+		opts: o, baseCtx: ctx, cancel: cancel, handshakes: etcd.NewHandshakeLimiter(),
+		fetchSlots: make(chan struct{}, maxFetches), slowFetchSlots: make(chan struct{}, maxSlowFetches),
+		historyLoadSlots: make(chan struct{}, maxHistoryLoads),
 	}
 }
 

@@ -8,25 +8,21 @@ import (
 	"time"
 )
 
-const (
-	// slotLease is several times as long as it takes to read the metrics of a nearby member.
-	slotLease = 25 * time.Millisecond
-	// maxCPUWait is how long a goroutine may wait for a processor before the process counts as short of CPU.
-	maxCPUWait = 10 * time.Millisecond
-)
+// maxCPUWait is how long a goroutine may wait for a processor before the process counts as short of CPU.
+const maxCPUWait = 10 * time.Millisecond
 
 // LeaseSlot waits for a place in the semaphore slots, and returns an error if ctx ends first. The slot is
-// freed by release, or once slotLease has passed and the process has CPU time to spare.
+// freed by release, or once the lease has passed and the process has CPU time to spare.
 //
 // This smooths a burst of requests without letting silent servers block the others: a request that takes
-// longer in an idle process is waiting for the network. Each slot then admits at least 40 requests a second.
-// In a busy process, more requests would only slow down everything else.
-func LeaseSlot(ctx context.Context, slots chan struct{}) (release func(), err error) {
-	return leaseSlot(ctx, slots, runtime.Gosched)
+// longer in an idle process is waiting for the network. In a busy process, more requests would only slow down
+// everything else.
+func LeaseSlot(ctx context.Context, slots chan struct{}, lease time.Duration) (release func(), err error) {
+	return leaseSlot(ctx, slots, lease, runtime.Gosched)
 }
 
 // leaseSlot is LeaseSlot with the function that queues for a processor.
-func leaseSlot(ctx context.Context, slots chan struct{}, yield func()) (release func(), err error) {
+func leaseSlot(ctx context.Context, slots chan struct{}, lease time.Duration, yield func()) (release func(), err error) {
 	select {
 	case slots <- struct{}{}:
 	case <-ctx.Done():
@@ -35,13 +31,13 @@ func leaseSlot(ctx context.Context, slots chan struct{}, yield func()) (release 
 
 	var released atomic.Bool
 	free := sync.OnceFunc(func() { <-slots })
-	due := time.Now().Add(slotLease)
-	expiry := time.AfterFunc(slotLease, func() {
+	due := time.Now().Add(lease)
+	expiry := time.AfterFunc(lease, func() {
 		defer free()
 		yield()
 		for time.Since(due) > maxCPUWait && !released.Load() {
-			due = time.Now().Add(slotLease)
-			time.Sleep(slotLease)
+			due = time.Now().Add(lease)
+			time.Sleep(lease)
 			yield()
 		}
 	})

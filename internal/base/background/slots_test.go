@@ -8,8 +8,9 @@ import (
 
 func TestSlotExpiresOnlyWithCPUToSpare(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
+		const lease = 25 * time.Millisecond
 		slots, busyUntil := make(chan struct{}, 1), time.Now().Add(time.Second)
-		release, err := leaseSlot(t.Context(), slots, func() {
+		release, err := leaseSlot(t.Context(), slots, lease, func() {
 			if time.Now().Before(busyUntil) {
 				time.Sleep(2 * maxCPUWait)
 			}
@@ -20,7 +21,7 @@ func TestSlotExpiresOnlyWithCPUToSpare(t *testing.T) {
 		defer release()
 
 		slots <- struct{}{}
-		if late := time.Since(busyUntil); late < 0 || late > 2*slotLease {
+		if late := time.Since(busyUntil); late < 0 || late > 2*lease {
 			t.Errorf("the slot was freed %v after the shortage had ended", late)
 		}
 	})

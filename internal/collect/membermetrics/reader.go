@@ -12,7 +12,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
@@ -32,6 +31,9 @@ type Options struct {
 	DialTimeout time.Duration  // for establishing a connection; 0 means only Timeout applies
 	Timeout     time.Duration  // for reading a member's metrics; 0 means 5 s
 	Network     config.Network // as in config.Cluster
+	// SlowSlots limits the requests to slow members; see awaitTurn. Readers can share it. If it is nil,
+	// there is no such limit.
+	SlowSlots chan struct{}
 }
 
 // Metrics holds the latest metrics of one target.
@@ -195,7 +197,7 @@ func (r *Reader) Quotas(members []cluster.Member, configured int64) map[cluster.
 }
 
 // Refresh reads the metrics of all targets whose digest is older than age, and waits until all are
-// done. The capacity of slots limits how many requests start at once; see background.LeaseSlot.
+// done. The capacity of slots limits how many requests start at once; see awaitTurn.
 func (r *Reader) Refresh(ctx context.Context, age time.Duration, slots chan struct{}) {
 	var wg sync.WaitGroup
 	for _, s := range r.olderThan(age) {
@@ -221,7 +223,8 @@ func (r *Reader) RefreshIdle(ctx context.Context, age time.Duration, slots chan 
 }
 
 func (r *Reader) refresh(ctx context.Context, s *source, slots chan struct{}) {
-	release, err := background.LeaseSlot(ctx, slots)
+	wanted := time.Now()
+	release, err := r.awaitTurn(ctx, s, slots)
 	if err != nil {
 		return
 	}
@@ -232,25 +235,28 @@ func (r *Reader) refresh(ctx context.Context, s *source, slots chan struct{}) {
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return // A reload or a shutdown is no fault of the member.
 	}
-	r.storeDigest(s, e, at, err)
+	s.notePace(time.Since(at), err)
+	r.storeDigest(s, e, wanted, at, err)
 }
 
+// olderThan returns the sources without a digest that was asked for within age, as through Open. Counting from
+// the start of its request instead would skip every other read of a member that has to queue.
 func (r *Reader) olderThan(age time.Duration) []*source {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var old []*source
 	for _, s := range r.sources {
-		if time.Since(s.latest.Digest.At) >= age { // otherwise it was read recently, through Open
+		if s.latest.Digest.At.IsZero() || time.Since(s.wanted) >= age {
 			old = append(old, s)
 		}
 	}
 	return old
 }
 
-// storeDigest stores the result of a request that began at the given time. If two requests
-// overlap, it is unknown which result is older, so the second one is dropped: a counter
+// storeDigest stores the result of a request that was wanted and began at the given times. If two
+// requests overlap, it is unknown which result is older, so the second one is dropped: a counter
 // that goes backwards would look like a restart.
-func (r *Reader) storeDigest(s *source, e exposition, at time.Time, err error) {
+func (r *Reader) storeDigest(s *source, e exposition, wanted, at time.Time, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if err == nil {
@@ -276,7 +282,7 @@ func (r *Reader) storeDigest(s *source, e exposition, at time.Time, err error) {
 	}
 	now.Digest = e.digest
 	now.Digest.At = at
-	s.latest, s.read = now, time.Now()
+	s.latest, s.wanted, s.read = now, wanted, time.Now()
 }
 
 // RefreshQuotas reads the metrics of members whose Status does not include the quota
@@ -321,7 +327,7 @@ func (r *Reader) Open(ctx context.Context, member cluster.ID) (io.ReadCloser, er
 	}
 
 	done := func(e exposition) error {
-		r.storeDigest(s, e, at, nil)
+		r.storeDigest(s, e, at, at, nil)
 		if e.member != 0 && e.member != member {
 			return errOtherMember
 		}

@@ -41,6 +41,7 @@ type source struct {
 	client    func() *http.Client // made on first use: with TLS, conn is usually enough
 	anonymous bool                // only the metrics themselves identify the member
 	scheduled atomic.Bool         // RefreshIdle is reading it
+	slow      atomic.Bool         // see notePace
 
 	// The Reader's mu guards what follows.
 	member       cluster.ID // 0 while it is unknown
@@ -51,6 +52,7 @@ type source struct {
 	conn         *etcd.Conn        // see Target
 	separateConn bool              // the metrics are not served over conn
 	latest       Metrics           // zero before the first attempt to read a digest
+	wanted       time.Time         // when the digest in latest was asked for, which is before its request had a slot
 	read         time.Time         // when the digest in latest was read to its end
 	failed       time.Time         // when a request last failed
 	waiting      []chan<- struct{} // callers of identify that wait for the request in progress
