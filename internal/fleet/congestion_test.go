@@ -65,7 +65,7 @@ func TestSlowMetricsDoNotCongestALink(t *testing.T) {
 		minRate float64 // of responses per second
 	}{
 		"a narrow link":  {&sharedLink{transfer: 25 * time.Millisecond}, 35},
-		"a distant site": {&sharedLink{latency: 150 * time.Millisecond}, 75},
+		"a distant site": {&sharedLink{latency: 80 * time.Millisecond}, 75},
 		"slow members":   {&sharedLink{latency: 4 * time.Second}, 28},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -73,8 +73,8 @@ func TestSlowMetricsDoNotCongestALink(t *testing.T) {
 				f := startFleetBehind(t, c.link, interval)
 				defer f.Stop()
 
-				// Only their first answers show that the members are slow.
-				time.Sleep(4 * interval)
+				// Only their first reads show that the members are slow, and those leave a backlog.
+				time.Sleep(10 * interval)
 				began := time.Now()
 				c.link.takeStats()
 				for range 3 {

@@ -115,7 +115,7 @@ type Probe struct {
 type Fleet struct {
 	opts             Options
 	fetchSlots       chan struct{} // limits concurrent fetches of members' metrics
-	slowFetchSlots   chan struct{} // limits those from members that answer slowly
+	slowFetchSlots   chan struct{} // limits those from members that are slow or silent
 	historyLoadSlots chan struct{} // limits concurrent history loads from the archive
 	size             fleetSize     // members of all clusters together
 	pauses           background.Pauses

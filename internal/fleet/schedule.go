@@ -25,11 +25,11 @@ const (
 	// keeps the points evenly spaced regardless of when scrapes arrive.
 	pointAgeDivisor = 2
 	// maxFetches is how many background requests for members' metrics start at once. Even if all members
-	// are silent, that admits 320 a second (see membermetrics/pace.go). A thousand members need up to 200.
+	// fall silent, that admits 320 a second (see membermetrics/pace.go). A thousand members need up to 200.
 	maxFetches = 8
-	// maxSlowFetches is how many requests start at once to members that last answered slowly. It admits at
-	// least 32 a second, or 160 if each takes 100 ms.
-	maxSlowFetches = 16
+	// maxSlowFetches is how many requests start at once to members that were slow or silent last time. It admits at
+	// least 32 a second, or 80 if each takes 100 ms.
+	maxSlowFetches = 8
 	// maxHistoryLoads is the number of clusters that may load their history concurrently. Each load
 	// uses megabytes of memory, and ten queries if the history is in Prometheus.
 	maxHistoryLoads = 2

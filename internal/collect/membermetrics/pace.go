@@ -2,9 +2,10 @@ package membermetrics
 
 // This file decides when a request for metrics may start.
 //
-// Silent members must not hold up the others, so a request keeps its slot only briefly. But members that answer
-// slowly may share a link or a machine that is saturated by these very requests, and more of them would make
-// the health checks time out too. Such members therefore queue for a second slot, which they keep much longer.
+// Silent members must not hold up the others, so a request keeps its slot only briefly. But members that are
+// slow may share a link or a machine that is saturated by these very requests, and more of them would make the
+// health checks time out too. Such members therefore queue for a second slot, which they keep much longer.
+// A timeout counts as slow, or a link on which all requests time out would never recover.
 
 import (
 	"context"
@@ -17,9 +18,9 @@ const (
 	// quickLease is several times as long as it takes to read the metrics of a nearby member. Each slot
 	// admits at least 40 requests a second.
 	quickLease = 25 * time.Millisecond
-	// slowLease limits how long a slow member that falls silent holds up the other slow ones. Each slow slot
-	// admits at least two requests a second.
-	slowLease = 500 * time.Millisecond
+	// slowLease limits how long a silent member holds up those that are only slow. Each slow slot
+	// admits at least four requests a second.
+	slowLease = 250 * time.Millisecond
 )
 
 // awaitTurn waits until a request to the source may start, and returns an error if ctx ends first. The caller
@@ -43,10 +44,4 @@ func (r *Reader) awaitTurn(ctx context.Context, s *source, slots chan struct{}) 
 		releaseQuick()
 		releaseSlow()
 	}, nil
-}
-
-// notePace records the outcome of a request. A source that has failed does not count as slow, because it is
-// probably silent and would waste a slow slot on every attempt.
-func (s *source) notePace(took time.Duration, err error) {
-	s.slow.Store(err == nil && took > quickLease)
 }

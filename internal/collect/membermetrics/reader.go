@@ -235,7 +235,7 @@ func (r *Reader) refresh(ctx context.Context, s *source, slots chan struct{}) {
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return // A reload or a shutdown is no fault of the member.
 	}
-	s.notePace(time.Since(at), err)
+	s.slow.Store(time.Since(at) > quickLease)
 	r.storeDigest(s, e, wanted, at, err)
 }
 

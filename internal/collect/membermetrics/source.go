@@ -41,7 +41,7 @@ type source struct {
 	client    func() *http.Client // made on first use: with TLS, conn is usually enough
 	anonymous bool                // only the metrics themselves identify the member
 	scheduled atomic.Bool         // RefreshIdle is reading it
-	slow      atomic.Bool         // see notePace
+	slow      atomic.Bool         // its latest refresh outlasted quickLease
 
 	// The Reader's mu guards what follows.
 	member       cluster.ID // 0 while it is unknown
