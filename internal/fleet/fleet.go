@@ -19,6 +19,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/membermetrics"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
@@ -114,10 +115,10 @@ type Probe struct {
 // use.
 type Fleet struct {
 	opts             Options
-	fetchSlots       chan struct{} // limits concurrent fetches of members' metrics
-	slowFetchSlots   chan struct{} // limits those from members that are slow or silent
-	historyLoadSlots chan struct{} // limits concurrent history loads from the archive
-	size             fleetSize     // members of all clusters together
+	fetchSlots       chan struct{}           // limits concurrent fetches of members' metrics
+	fetchThrottle    *membermetrics.Throttle // limits those from slow and silent members
+	historyLoadSlots chan struct{}           // limits concurrent history loads from the archive
+	size             fleetSize               // members of all clusters together
 	pauses           background.Pauses
 	baseCtx          context.Context // the parent context of all background work
 	cancel           context.CancelFunc
@@ -143,9 +144,8 @@ func New(o Options) *Fleet {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	return &Fleet{
-		opts: o, baseCtx: ctx, cancel: cancel, handshakes: etcd.NewHandshakeLimiter(),
-		fetchSlots: make(chan struct{}, maxFetches), slowFetchSlots: make(chan struct{}, maxSlowFetches),
-		historyLoadSlots: make(chan struct{}, maxHistoryLoads),
+		opts: o, fetchSlots: make(chan struct{}, maxFetches), historyLoadSlots: make(chan struct{}, maxHistoryLoads),
+		baseCtx: ctx, cancel: cancel, handshakes: etcd.NewHandshakeLimiter(), fetchThrottle: membermetrics.NewThrottle(),
 	}
 }
 

@@ -117,7 +117,7 @@ func (f *Fleet) newMonitor(cfg config.Cluster, history config.History) (*monitor
 	m.observer, m.discovery = observer, newDiscovery(cfg, observer.SetEndpoints, m.publish)
 	m.metrics = membermetrics.New(membermetrics.Options{
 		Cluster: cfg.Name, Logger: o.Logger, DialTimeout: cfg.DialTimeout, Network: cfg.Network,
-		SlowSlots: f.slowFetchSlots,
+		Throttle: f.fetchThrottle,
 	})
 	return m, nil
 }

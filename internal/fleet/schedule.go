@@ -24,12 +24,9 @@ const (
 	// A history point may reuse a round that is at most MetricsInterval/pointAgeDivisor old. This
 	// keeps the points evenly spaced regardless of when scrapes arrive.
 	pointAgeDivisor = 2
-	// maxFetches is how many background requests for members' metrics start at once. Even if all members
-	// fall silent, that admits 320 a second (see membermetrics/pace.go). A thousand members need up to 200.
+	// maxFetches is how many background requests for members' metrics start at once. That admits at least
+	// 320 a second (see membermetrics/pace.go). A thousand members need up to 200.
 	maxFetches = 8
-	// maxSlowFetches is how many requests start at once to members that were slow or silent last time. It admits at
-	// least 32 a second, or 80 if each takes 100 ms.
-	maxSlowFetches = 8
 	// maxHistoryLoads is the number of clusters that may load their history concurrently. Each load
 	// uses megabytes of memory, and ten queries if the history is in Prometheus.
 	maxHistoryLoads = 2

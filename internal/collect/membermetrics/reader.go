@@ -31,9 +31,7 @@ type Options struct {
 	DialTimeout time.Duration  // for establishing a connection; 0 means only Timeout applies
 	Timeout     time.Duration  // for reading a member's metrics; 0 means 5 s
 	Network     config.Network // as in config.Cluster
-	// SlowSlots limits the requests to slow members; see awaitTurn. Readers can share it. If it is nil,
-	// there is no such limit.
-	SlowSlots chan struct{}
+	Throttle    *Throttle      // nil treats slow members like quick ones
 }
 
 // Metrics holds the latest metrics of one target.
@@ -235,7 +233,7 @@ func (r *Reader) refresh(ctx context.Context, s *source, slots chan struct{}) {
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return // A reload or a shutdown is no fault of the member.
 	}
-	s.slow.Store(time.Since(at) > quickLease)
+	r.recordPace(s, time.Since(at), err)
 	r.storeDigest(s, e, wanted, at, err)
 }
 

@@ -41,7 +41,6 @@ type source struct {
 	client    func() *http.Client // made on first use: with TLS, conn is usually enough
 	anonymous bool                // only the metrics themselves identify the member
 	scheduled atomic.Bool         // RefreshIdle is reading it
-	slow      atomic.Bool         // its latest refresh outlasted quickLease
 
 	// The Reader's mu guards what follows.
 	member       cluster.ID // 0 while it is unknown
@@ -55,6 +54,7 @@ type source struct {
 	wanted       time.Time         // when the digest in latest was asked for, which is before its request had a slot
 	read         time.Time         // when the digest in latest was read to its end
 	failed       time.Time         // when a request last failed
+	pace         pace              // of the latest refresh
 	waiting      []chan<- struct{} // callers of identify that wait for the request in progress
 }
 
