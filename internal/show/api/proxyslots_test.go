@@ -79,6 +79,7 @@ func TestSilentMembersDoNotBlockTheProxy(t *testing.T) {
 						t.Errorf("status %d with %d bytes after %v", code, len(body), time.Since(began))
 					}
 					scrapes.Wait()
+					synctest.Wait() // A member of this round must not be counted in the next.
 				}
 			})
 		})
