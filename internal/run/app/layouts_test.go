@@ -194,7 +194,7 @@ func (s *stage) scrapedByVictoriaMetrics() (victoria *stage, vmalert string) {
 	storage, alerts := freeport.For(s.t), freeport.For(s.t)
 	daemon(s.t, "victoria-metrics", "-httpListenAddr="+storage, "-storageDataPath="+filepath.Join(dir, "data"), "-loggerLevel=ERROR",
 		"-promscrape.config="+file, "-promscrape.httpSDCheckInterval=2s", "-search.latencyOffset=1s")
-	daemon(s.t, "vmalert", "-httpListenAddr="+alerts, "-rule=../../rules/*.rules.yml", "-evaluationInterval="+s.scrape.String(), "-rule.evalDelay=1s",
+	daemon(s.t, "vmalert", "-httpListenAddr="+alerts, "-rule="+s.ruleFiles(), "-evaluationInterval="+s.scrape.String(), "-rule.evalDelay=1s",
 		"-datasource.url=http://"+storage, "-remoteWrite.url=http://"+storage, "-notifier.blackhole", "-loggerLevel=ERROR")
 
 	other := *s

@@ -60,23 +60,34 @@ func newStage(t *testing.T, scrape time.Duration, clusters [3]string) *stage {
 	return s
 }
 
+// ruleFiles returns the pattern of the bundled rule files. It fails if nothing matches, because
+// Prometheus and vmalert would start without rules.
+func (s *stage) ruleFiles() string {
+	s.t.Helper()
+	pattern, err := filepath.Abs("../../../rules/*.rules.yml")
+	etcdtest.OK(s.t, err)
+
+	files, err := filepath.Glob(pattern)
+	etcdtest.OK(s.t, err)
+	if len(files) == 0 {
+		s.t.Fatalf("no rule file matches %s", pattern)
+	}
+	return pattern
+}
+
 // scrapes returns the configuration of Prometheus, with global settings for histograms.
 func (s *stage) scrapes(histograms string) string {
 	s.t.Helper()
-	rules, err := filepath.Abs("../../../rules")
-	if err != nil {
-		s.t.Fatal(err)
-	}
 	address := strings.TrimPrefix(s.exporter.url, "http://")
 	_, port, _ := strings.Cut(address, ":")
 	var members []string
 	for _, e := range s.prod.Endpoints() {
 		members = append(members, strings.TrimPrefix(e, "http://"))
 	}
-	return strings.NewReplacer("ADDRESS", address, "PORT", port, "RULES", rules, "GATEWAY", s.gateway, "HISTOGRAMS", histograms,
+	return strings.NewReplacer("ADDRESS", address, "PORT", port, "RULES", s.ruleFiles(), "GATEWAY", s.gateway, "HISTOGRAMS", histograms,
 		"MEMBERS", strings.Join(members, ", "), "EVERY", s.scrape.String()).Replace(`
 global: {scrape_interval: EVERY, scrape_timeout: EVERY, evaluation_interval: EVERY, HISTOGRAMS}
-rule_files: [RULES/*.rules.yml]
+rule_files: [RULES]
 scrape_configs:
   - job_name: etcd-monitor
     honor_labels: true
