@@ -28,7 +28,7 @@ jobs:
           go-version: "1.26"
           check-latest: true
           cache-dependency-path: "**/go.sum"
-      - run: make test-packages soak
+      - run: tools/as-root.sh make test-packages soak
         env:
           PART: ${{ matrix.part }}/${{ strategy.job-total }}
 
@@ -44,7 +44,7 @@ jobs:
           go-version: "1.26"
           check-latest: true
           cache-dependency-path: "**/go.sum"
-      - run: make test-packages drills
+      - run: tools/as-root.sh make test-packages drills
 
   oldest-kubernetes:
     runs-on: ubuntu-24.04

@@ -92,6 +92,10 @@ func TestWorkflowsInstallGoNewEnoughForTools(t *testing.T) {
 
 var workflows = []string{".github/workflows/ci.yml", ".github/workflows/release.yml", ".github/workflows/scheduled.yml"}
 
+// targetsNeedingRoot matches the make targets whose tests create namespaces or mount file systems.
+// Without root they skip those tests, which make soak counts as a pass.
+var targetsNeedingRoot = regexp.MustCompile(` (drills|soak|test-kubernetes|test-wine)( |$)`)
+
 // What a workflow does must also run on a laptop.
 func TestWorkflowsOnlyCallMake(t *testing.T) {
 	targets := read(t, "Makefile") + read(t, "deploy/packaging.mk")
@@ -99,7 +103,8 @@ func TestWorkflowsOnlyCallMake(t *testing.T) {
 		for _, step := range regexp.MustCompile(`(?m)^[ -]*run: (.*)$`).FindAllStringSubmatch(read(t, name), -1) {
 			command, asRoot := strings.CutPrefix(step[1], "tools/as-root.sh ")
 			isCI := command == ".ci/run ${{ matrix.part }}"
-			if !asRoot && (isCI || strings.Contains(command, "test-kubernetes")) {
+			needsRoot := isCI || targetsNeedingRoot.MatchString(command)
+			if needsRoot && !asRoot {
 				t.Errorf("%s: %q has tests that need root", name, command)
 			}
 
