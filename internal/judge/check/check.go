@@ -47,7 +47,7 @@ type Check struct {
 	Explains []ID
 	// Steps returns the first remediation steps. It is nil only if the advice is simply to follow the
 	// runbook. The steps name etcd's settings as flags, and the catalogue rewrites them into the form that
-	// the host uses.
+	// the host uses. The result may be empty, as when the finding's cause has the steps that help.
 	Steps func(*Situation, Finding) []display.Step
 
 	Subject Subject // set by the catalogue

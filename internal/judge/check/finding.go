@@ -35,7 +35,8 @@ type Finding struct {
 	ExplainedBy ID   `json:"explained_by,omitempty"` // the ID of this finding's cause; empty for a root cause
 	Remark      bool `json:"remark"`                 // true if the finding is unrelated to any ongoing fault
 
-	// Advise sets Steps and Runbook, but keeps a Runbook that the detector has set.
+	// Advise sets Steps and Runbook, but keeps a Runbook that the detector has set. Steps may be empty, so use
+	// NextStep to show only one.
 	Steps   []display.Step `json:"steps"`
 	Runbook string         `json:"runbook,omitempty"` // the URL of the runbook
 

@@ -108,6 +108,21 @@ func Plan(findings []Finding) []display.Step {
 	return steps
 }
 
+// NextStep returns the step to show for a finding where there is room for only one. A finding has no steps of its
+// own if another finding shows what to do, so the plan for all faults takes their place, and then its runbook.
+// The findings must come from Advise. The step has no text if there is nothing to do.
+func NextStep(f Finding, findings []Finding) display.Step {
+	if len(f.Steps) > 0 {
+		return f.Steps[0]
+	}
+
+	faults, _ := SplitFaultsAndRemarks(findings)
+	if plan := Plan(append(slices.Clip(faults), f)); len(plan) > 0 {
+		return plan[0]
+	}
+	return display.Step{Commands: []string{}}
+}
+
 // withSteps returns steps followed by the elements of more that it does not already contain.
 func withSteps(steps, more []display.Step) []display.Step {
 	steps = slices.Clip(steps)

@@ -77,10 +77,7 @@ func conclude(found []Finding, l check.Logs, site platform.Site) (concluded []Fi
 	concluded = []Finding{}
 	for _, c := range all[:len(found)] {
 		f := found[indexOf(found, c)]
-		f.Finding = c
-		if steps := slices.Concat(c.Steps, plan); len(steps) > 0 {
-			f.Next = steps[0].AsReleased()
-		}
+		f.Finding, f.Next = c, check.NextStep(c, all).AsReleased()
 		concluded = append(concluded, f)
 	}
 	return concluded, all[len(found):], plan

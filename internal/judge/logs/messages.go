@@ -243,8 +243,9 @@ func (a *Analysis) reportWarnings(l check.Logs) (shown []Warning, open int64) {
 	for i, r := range sortByImportance(a.warnings) {
 		w := Warning{Text: printable(r.quote), Count: r.count}
 		if m := r.rule; m != nil {
-			advised := check.Advise([]check.Finding{r.finding().Finding}, check.Situation{Logs: l, LogAlone: true})[0]
-			w.ID, w.Meaning, w.Harmless = m.id, m.explanation()+" Next: "+advised.Steps[0].String(), m.harmless && !m.mayHideData
+			advised := check.Advise([]check.Finding{r.finding().Finding}, check.Situation{Logs: l, LogAlone: true})
+			next := check.NextStep(advised[0], advised)
+			w.ID, w.Meaning, w.Harmless = m.id, m.explanation()+" Next: "+next.String(), m.harmless && !m.mayHideData
 		}
 		if r.rule == nil || !r.rule.harmless {
 			open += w.Count

@@ -11,6 +11,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/cause"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
 )
@@ -128,6 +129,16 @@ func TestReleasedJSONFieldsStillListSameFindings(t *testing.T) {
 	r := reportOf(checktest.Of(checktest.FailsWith(cluster.ReasonAuth)))
 	if len(r.Access) != 1 || r.Access[0].Commands[0] != "ETCDCTL_USER=root etcdctl user add etcd-monitor" {
 		t.Errorf("%+v", r.Access)
+	}
+}
+
+// A cause that another finding explains has no steps of its own, but its released form always has one.
+func TestExplainedCauseTakesFirstStepOfPlan(t *testing.T) {
+	cutOff := checktest.Of(checktest.Healthy, checktest.Healthy, checktest.Leaderless).WithPeerPorts("", "", cluster.ReasonTimeout)
+	r := reportOf(cutOff.WithSlownessCause(0, cause.Network, "m3", "Member m3 is cut off from its peers."))
+
+	if got, want := r.Causes[0].Next.String(), r.Next[0].String(); got != want {
+		t.Errorf("the cause's step is %q, want %q", got, want)
 	}
 }
 

@@ -61,7 +61,7 @@ func CausesOf(v *fleet.View, findings []check.Finding) []Cause {
 
 		all = append(all, Cause{
 			ID: id, Kind: c.Kind, Member: c.Member, Text: c.Text, Symptom: v.Cause.Symptom, Time: v.Cause.At.UTC().Truncate(time.Second),
-			Figures: append([]string{}, c.Figures...), Next: findings[i].Steps[0].AsReleased(),
+			Figures: append([]string{}, c.Figures...), Next: check.NextStep(findings[i], findings).AsReleased(),
 		})
 	}
 	return all

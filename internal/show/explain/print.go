@@ -144,7 +144,7 @@ func versionSection(versions []check.Finding) display.Section {
 		} else {
 			s.Items = append(s.Items, itemOf(f))
 		}
-		if next := "Next: " + f.Steps[0].String(); !slices.Contains(steps, next) {
+		if next := "Next: " + check.NextStep(f, versions).String(); !slices.Contains(steps, next) {
 			steps = append(steps, next)
 		}
 	}

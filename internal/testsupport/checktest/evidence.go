@@ -6,6 +6,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/cause"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
@@ -34,6 +35,15 @@ func withoutMemberList() Cluster {
 	o := Observed(Healthy)
 	o.Lists, o.Remembered = nil, nil
 	return From(o)
+}
+
+// firewalledPeerPort returns a cluster in which a firewall drops the peer traffic of m3. The closed port explains
+// the cause that the metrics show, which therefore has no steps of its own.
+func firewalledPeerPort() Cluster {
+	const cutOff = "Member m3 is cut off from its peers: it is responding but has no leader."
+	c := Of(Healthy, Healthy, Leaderless).WithPeerPorts("", "", cluster.ReasonTimeout).WithSlownessCause(0, cause.Network, "m3", cutOff)
+	c.Cause.Findings[0].OfRound = true
+	return c
 }
 
 func differentHashes(v *fleet.View) {

@@ -58,6 +58,7 @@ var Examples = []Example{
 	{check.ConnectionsFailing, ThreeHealthy().WithNewConnections("", cluster.ReasonTimeout, ""), "New connections to member m2 are failing."},
 
 	{check.PeerPortClosed, Of(Leaderless, Unstarted).WithPeerPorts("", cluster.ReasonUnreachable), "no route to its peer URL http://m2:2380"},
+	{check.PeerPortClosed, firewalledPeerPort(), "is responding to clients, but nothing is responding at its peer URL http://m3:2380"},
 	{check.PeerURLLocal, Of(WithListedURLs("http://m1:2379", "http://localhost:2380")), "has the peer URL http://localhost:2380"},
 	{check.PeerURLOdd, Of(Healthy, Healthy, WithListedURLs("http://m3:2379", "http://old:2380")), "has the peer URL http://old:2380"},
 	{check.ClientURLLocal, Of(WithListedURLs("http://0.0.0.0:2379", "http://m1:2380")), "advertises only http://0.0.0.0:2379"},

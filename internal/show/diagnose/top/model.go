@@ -264,8 +264,8 @@ func findingLines(r *diagnose.Report, all []check.Finding, width int) (lines []L
 	faults, remarks := check.SplitFaultsAndRemarks(check.Condense(all))
 	for i, f := range faults {
 		lines = append(lines, wrap(fmt.Sprintf("%s: %s %s", f.Severity, f.Sentence(r.Time), check.Tags(f)), width)...)
-		if i == 0 && len(all[0].Steps) > 0 {
-			lines = append(lines, wrap("next: "+all[0].Steps[0].String(), width)...)
+		if i == 0 {
+			lines = append(lines, wrap("next: "+check.NextStep(all[0], r.Findings).String(), width)...)
 		}
 	}
 
