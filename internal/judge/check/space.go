@@ -231,7 +231,7 @@ func findStoppedCompaction(s *detectorRun) {
 	}
 	f := s.add(CompactionStopped, cluster.Warning, "",
 		"Kubernetes has stopped compacting the cluster, so old revisions are filling the database. %s.", last)
-	f.Since = since
+	f.Since = since.UTC()
 }
 
 // findLongHistory reports a cluster that has many revisions and has never been compacted. It skips Kubernetes
