@@ -59,6 +59,7 @@ var layers = []struct {
 	{testSide, []string{"internal/testsupport/etcdtest", "internal/testsupport/etcdtest/fake", "internal/testsupport/alerttest", "internal/testsupport/grafanatest", "internal/testsupport/oracle", "internal/testsupport/witness"}},
 	{testSide, []string{"internal/testsupport/staging"}},
 	{testSide, []string{"internal/testsupport/s3test", "internal/testsupport/drill", "internal/testsupport/incident", "internal/testsupport/checktest", "internal/testsupport/shelltest", "internal/testsupport/hosttest", "internal/testsupport/setups"}},
+	{testSide, []string{"internal/testsupport/reporttest"}},
 	{"shared by test programs", []string{"tools/local"}},
 	{"test programs", []string{"tools/run", "tools/demo", "tools/benchcompare", "tools/mutate", "tools/testrun"}},
 	{"generators", []string{"tools/dashboards", "tools/rules"}},

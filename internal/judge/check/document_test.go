@@ -14,7 +14,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
 )
 
-var update = flag.Bool("update", false, "rewrite docs/checks.md")
+var update = flag.Bool("update", false, "rewrite docs/checks.md and the recorded reports")
 
 const introduction = `# Checks
 
