@@ -54,16 +54,24 @@ func encode(message any) ([]byte, error) {
 	return b, nil
 }
 
-// decodeUpTo reads one message of at most limit bytes. It returns io.EOF if there is none.
-func decodeUpTo(r io.Reader, message any, limit int) error {
+// readPrefix returns the size of the next message, in bytes. It returns io.EOF if there is none.
+func readPrefix(r io.Reader) (uint32, error) {
 	var prefix [prefixSize]byte
 	if _, err := io.ReadFull(r, prefix[:]); err != nil {
-		return err
+		return 0, err
 	}
 	if prefix[0] != 0 {
-		return errCompressed
+		return 0, errCompressed
 	}
-	size := binary.BigEndian.Uint32(prefix[1:])
+	return binary.BigEndian.Uint32(prefix[1:]), nil
+}
+
+// decodeUpTo reads one message of at most limit bytes. It returns io.EOF if there is none.
+func decodeUpTo(r io.Reader, message any, limit int) error {
+	size, err := readPrefix(r)
+	if err != nil {
+		return err
+	}
 	if int64(size) > int64(limit) {
 		return status.Errorf(codes.ResourceExhausted, "received message larger than max (%d vs. %d)", size, limit)
 	}

@@ -84,7 +84,7 @@ func (s *stream) RecvMsg(message any) error {
 		err = headerError(s.response)
 	}
 	if err == nil {
-		err = decodeUpTo(s.response.Body, message, s.limit)
+		err = s.decode(message)
 		if err == nil {
 			return nil
 		}
@@ -92,6 +92,14 @@ func (s *stream) RecvMsg(message any) error {
 	}
 	s.end()
 	return explainError(s.method, err)
+}
+
+// decode reads the next response into a protobuf message, or the next part of one into a watchReader.
+func (s *stream) decode(message any) error {
+	if w, ok := message.(*watchReader); ok {
+		return w.next(s.response.Body)
+	}
+	return decodeUpTo(s.response.Body, message, s.limit)
 }
 
 // Header implements grpc.ClientStream.

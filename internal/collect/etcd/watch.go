@@ -33,6 +33,7 @@ type Position struct {
 // revision. If the position belongs to another cluster or lies in the future, as after
 // a restore from a backup, Watch ends, and the next one starts now.
 // handle is also called without changes, once, when the member has accepted the watch.
+// The changes have no values, and their keys are cut off after maxWatchedKey bytes.
 func (c *Conn) Watch(ctx context.Context, prefix string, from Position, handle func([]*mvccpb.Event)) (next Position, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -58,8 +59,11 @@ func (c *Conn) Watch(ctx context.Context, prefix string, from Position, handle f
 	if err != nil && !errors.Is(err, io.EOF) { // after EOF, Recv returns the reason
 		return next, err
 	}
+
+	var reader watchReader
 	for {
-		resp, err := stream.Recv()
+		err := stream.RecvMsg(&reader)
+		resp := reader.part
 		switch {
 		case err != nil:
 			_ = c.renewToken(ctx, err, token) // It is for the next Watch; this one has failed either way.
@@ -108,8 +112,8 @@ func (c *Conn) confirmPosition(ctx context.Context, prefix string, p Position) (
 
 // after returns the position after a response. While a watch catches up, etcd sends
 // at most 1,000 revisions at once, under a header with the current revision, which
-// may be far ahead of them. It also splits batches of more than about 1.5 MB into
-// fragments, even within a revision.
+// may be far ahead of them. A large batch arrives in fragments, which may end
+// within a revision.
 func (p Position) after(resp *pb.WatchResponse) Position {
 	p.Cluster = resp.Header.GetClusterId()
 	switch n := len(resp.Events); {

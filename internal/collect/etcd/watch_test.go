@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -66,6 +67,54 @@ func TestWatchesResumeWhereDeliveryStopped(t *testing.T) {
 	next.Cluster++
 	if next, err = c.Watch(t.Context(), "keys/", next, nil); next != (Position{}) || err == nil {
 		t.Errorf("a watch of another cluster's revisions ended at %v with %v", next, err)
+	}
+}
+
+// A member cannot split one large value, and etcd's gRPC proxy splits nothing at all.
+func TestWatchDeliversChangesOfAnySize(t *testing.T) {
+	suite.Integration(t)
+	e := etcdtest.New(t, etcdtest.Options{Members: 1, ExtraFlags: []string{"--max-request-bytes=10485760"}})
+	proxy, err := e.GRPCProxy(t.Context())
+	etcdtest.OK(t, err)
+
+	cl := e.Client(t)
+	first, err := cl.Get(t.Context(), "a")
+	etcdtest.OK(t, err)
+
+	var want []string
+	write := func(size int, keys ...string) {
+		txn := &pb.TxnRequest{}
+		for _, key := range keys {
+			put := &pb.PutRequest{Key: []byte(key), Value: make([]byte, size)}
+			txn.Success = append(txn.Success, &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: put}})
+			want = append(want, key[:min(len(key), maxWatchedKey)])
+		}
+		_, err := pb.NewKVClient(cl.ActiveConnection()).Txn(t.Context(), txn)
+		etcdtest.OK(t, err)
+	}
+	write(9<<20, "keys/large")
+	write(1, "keys/large")
+	write(2<<20, "keys/a", "keys/b", "keys/c")
+	write(1, "keys/"+strings.Repeat("long", 5<<18))
+	write(1, "keys/last")
+
+	for _, endpoint := range []string{e.Endpoints()[0], "http://" + proxy} {
+		ctx, cancel := context.WithCancel(t.Context())
+		var got []string
+		from := Position{Cluster: first.Header.ClusterId, Revision: first.Header.Revision + 1}
+		_, err := connTo(t, endpoint).Watch(ctx, "keys/", from, func(events []*mvccpb.Event) {
+			for _, ev := range events {
+				got = append(got, string(ev.Kv.Key))
+			}
+			if slices.Contains(got, "keys/last") {
+				cancel()
+			}
+		})
+		cancel()
+
+		if !slices.Equal(got, want) {
+			t.Errorf("%s: the watch ended with %v after %.12q, want %.12q", endpoint, err, got, want)
+		}
 	}
 }
 
