@@ -13,7 +13,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
-	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
 // deleteBatchSize is the number of keys deleted per request. A deletion blocks all other requests,
@@ -139,8 +138,8 @@ type caller struct {
 	conn rpc.Conn
 	// stop unregisters the callback that closes conn when the context is cancelled.
 	stop func() bool
-	// renew logs in again, and reports whether that succeeded.
-	renew          func() bool
+	// withLogin calls send, and repeats the call if etcd rejects the auth token.
+	withLogin      func(send func() error) error
 	call           rpc.Call
 	completedCalls []*rpc.Call
 }
@@ -169,32 +168,19 @@ func (d *driver) newCaller(ctx context.Context, startIndex int) (*caller, error)
 func (d *driver) dialCaller(ctx context.Context, e rpc.Engine, endpoint string, timeout time.Duration) (*caller, error) {
 	dialCtx, cancel := context.WithTimeout(ctx, min(d.c.Cluster.DialTimeout, 2*time.Second))
 	defer cancel()
-	conn, err := d.dial(dialCtx, e, endpoint, selfCheckKeys, timeout)
+	conn, l, err := d.dial(dialCtx, e, endpoint, selfCheckKeys, timeout)
 	if err != nil {
 		return nil, fmt.Errorf("endpoint %s: %w", endpoint, err)
 	}
-	renew := func() bool {
-		l := d.loginFor(endpoint)
-		return l != nil && d.renew(ctx, endpoint, l) == nil
-	}
-	return &caller{conn: conn, stop: context.AfterFunc(ctx, func() { _ = conn.Close() }), renew: renew}, nil
+
+	return &caller{
+		conn: conn, stop: context.AfterFunc(ctx, func() { _ = conn.Close() }),
+		withLogin: func(send func() error) error { return l.do(ctx, send) },
+	}, nil
 }
 
-// do sends an RPC and waits for the response. If etcd rejects the auth token, it logs in again and
-// retries once. The returned bytes are valid only until the next RPC.
+// do sends an RPC and waits for the response. The returned bytes are valid only until the next RPC.
 func (c *caller) do(method rpc.Method, request proto.Message) ([]byte, error) {
-	response, err := c.doOnce(method, request)
-	if err == nil || c.call.Code == codes.OK || !etcd.LoginRejected(c.call.Message) {
-		return response, err
-	}
-
-	if renewed := c.renew(); renewed {
-		return c.doOnce(method, request)
-	}
-	return response, err
-}
-
-func (c *caller) doOnce(method rpc.Method, request proto.Message) ([]byte, error) {
 	c.call.Method, c.call.Request = method, encode(request)
 	if err := c.exchange([]*rpc.Call{&c.call}); err != nil {
 		return nil, err

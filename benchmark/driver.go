@@ -14,7 +14,6 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
-	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
 // driver generates the load. It opens the connections, replaces them after a failure or a leader
@@ -85,12 +84,12 @@ func (d *driver) open(ctx context.Context, w *worker) error {
 
 	ctx, cancel := context.WithTimeout(ctx, d.c.Cluster.DialTimeout)
 	defer cancel()
-	conn, err := d.dial(ctx, d.engine, endpoint, d.c.Clients, d.c.Timeout)
+	conn, l, err := d.dial(ctx, d.engine, endpoint, d.c.Clients, d.c.Timeout)
 	if err != nil {
 		return fmt.Errorf("endpoint %s: %w", endpoint, err)
 	}
 
-	c := w.attach(endpoint, conn)
+	c := w.attach(endpoint, conn, l)
 	d.goroutines.Go(c.receive)
 
 	d.mu.Lock()
@@ -103,15 +102,17 @@ func (d *driver) open(ctx context.Context, w *worker) error {
 
 // dial logs in if necessary and connects to the endpoint using engine e. The timeout applies to each
 // RPC on the new connection.
-func (d *driver) dial(ctx context.Context, e rpc.Engine, endpoint string, inFlight int, timeout time.Duration) (rpc.Conn, error) {
-	token, err := d.login(ctx, endpoint)
+func (d *driver) dial(ctx context.Context, e rpc.Engine, endpoint string, inFlight int, timeout time.Duration) (rpc.Conn, *login, error) {
+	l, err := d.login(ctx, endpoint)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	return e.Dial(ctx, rpc.Target{
-		Endpoint: endpoint, TLS: d.observer.source.Dialer().TLSConfig(endpoint), Token: token,
+
+	conn, err := e.Dial(ctx, rpc.Target{
+		Endpoint: endpoint, TLS: d.observer.source.Dialer().TLSConfig(endpoint), Token: l.current,
 		Timeout: timeout, InFlight: inFlight, Dial: d.dialer(),
 	})
+	return conn, l, err
 }
 
 // dialer returns a dial function for the cluster's custom network, or nil to use the default dialer.
@@ -232,70 +233,4 @@ func (d *driver) close() {
 		w.mu.Unlock()
 	}
 	d.goroutines.Wait()
-}
-
-// login holds the auth token for one endpoint.
-type login struct {
-	token        atomic.Pointer[string]
-	renewing     atomic.Bool
-	initialLogin sync.Mutex // held during the first login, so that other connections wait for its token
-}
-
-// login returns a function that provides the endpoint's current auth token, or nil if no credentials
-// are configured. All connections to an endpoint share one token, because each login costs etcd
-// about 100 ms of CPU time.
-func (d *driver) login(ctx context.Context, endpoint string) (func() string, error) {
-	if !d.c.Cluster.Auth.Enabled() {
-		return nil, nil
-	}
-
-	d.mu.Lock()
-	l := d.logins[endpoint]
-	if l == nil {
-		l = new(login)
-		d.logins[endpoint] = l
-	}
-	d.mu.Unlock()
-
-	l.initialLogin.Lock()
-	defer l.initialLogin.Unlock()
-	if l.token.Load() == nil {
-		if err := d.renew(ctx, endpoint, l); err != nil {
-			return nil, err
-		}
-	}
-	return func() string { return *l.token.Load() }, nil
-}
-
-func (d *driver) renew(ctx context.Context, endpoint string, l *login) error {
-	token, err := d.observer.source.Dialer().Token(ctx, endpoint)
-	if err != nil {
-		return err
-	}
-	l.token.Store(&token)
-	return nil
-}
-
-// loginFor returns the endpoint's login state, or nil if the driver has not tried to log in there.
-func (d *driver) loginFor(endpoint string) *login {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.logins[endpoint]
-}
-
-// renewLogin logs in again in the background if etcd rejected the operation's auth token.
-func (d *driver) renewLogin(endpoint string, o *op) {
-	if !etcd.LoginRejected(o.Message) {
-		return
-	}
-	l := d.loginFor(endpoint)
-	if l == nil || !l.renewing.CompareAndSwap(false, true) {
-		return
-	}
-	d.goroutines.Go(func() {
-		defer l.renewing.Store(false)
-		if err := d.renew(d.ctx, endpoint, l); err != nil {
-			d.c.Logger.Warn("cannot renew the auth token", "endpoint", endpoint, "err", err)
-		}
-	})
 }

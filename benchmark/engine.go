@@ -220,30 +220,43 @@ func encode(m proto.Message) []byte {
 	return raw
 }
 
-// exchange sends the calls concurrently. It returns an error unless every call succeeds and
-// completes exactly once.
+// exchange sends the calls concurrently, and repeats those whose auth token etcd rejects. It returns an error unless
+// every call succeeds.
 func (c *caller) exchange(calls []*rpc.Call) error {
+	pending := slices.Clone(calls)
+	return c.withLogin(func() error {
+		if err := c.roundTrip(pending); err != nil {
+			return err
+		}
+
+		pending = slices.DeleteFunc(pending, func(call *rpc.Call) bool { return call.Code == codes.OK })
+		if len(pending) > 0 {
+			return errors.New(etcd.Plain(pending[0].Method.Path(), pending[0].Message))
+		}
+		return nil
+	})
+}
+
+// roundTrip sends the calls and waits until all have ended. It returns an error unless each ends exactly once.
+func (c *caller) roundTrip(calls []*rpc.Call) error {
 	for _, call := range calls {
 		c.conn.Send(call)
 	}
 	c.conn.Flush()
 
 	completedSlots := map[int]bool{}
-	for n := 0; n < len(calls); {
+	for len(completedSlots) < len(calls) {
 		var err error
 		c.completedCalls, err = c.conn.Receive(c.completedCalls[:0])
 		if err != nil {
 			return err
 		}
+
 		for _, call := range c.completedCalls {
-			switch {
-			case call.Code != codes.OK:
-				return errors.New(etcd.Plain(call.Method.Path(), call.Message))
-			case completedSlots[call.Slot]:
+			if completedSlots[call.Slot] {
 				return errors.New("the engine completed the same call twice")
 			}
 			completedSlots[call.Slot] = true
-			n++
 		}
 	}
 	return nil

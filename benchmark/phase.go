@@ -189,7 +189,7 @@ func (d *driver) await(p *phase, limit time.Duration) error {
 
 	// Wait for calls in flight, because a write that completes after the cleanup would leave its key
 	// behind. After an interrupt, wait only briefly.
-	wait := d.c.Timeout + d.c.Timeout/5 + 100*time.Millisecond
+	wait := d.c.Timeout + d.c.Timeout/5 + 100*time.Millisecond + d.c.maxLoginDelay()
 	interrupted := d.ctx.Done()
 	if d.ended() {
 		interrupted = nil

@@ -22,8 +22,7 @@ const (
 	maxBatchBytes = 64_000
 	putOverhead   = 16 // bytes that the encoding adds to a key and its value
 
-	// Failed writes are retried, because the leader may change or the auth token may expire during a
-	// slow preparation.
+	// Failed writes are retried, because the leader may change during a slow preparation.
 	populateAttempts = 3
 
 	// batchesPerRound is how many batches are tracked for a retry at a time, so that the memory does not

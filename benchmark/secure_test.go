@@ -70,29 +70,53 @@ func TestConnectionsShareOneLoginPerEndpoint(t *testing.T) {
 	}
 }
 
-// TestRunRenewsStaleJWTs: a changed role makes all JWTs stale. The load and the clean-up log in again.
-func TestRunRenewsStaleJWTs(t *testing.T) {
+// TestRunRenewsStaleTokens: a changed password makes all JWTs stale, and revokes the user's simple
+// tokens. That costs no operation in any phase of any workload.
+func TestRunRenewsStaleTokens(t *testing.T) {
 	suite.Integration(t)
 	key := filepath.Join(t.TempDir(), "key")
 	etcdtest.OK(t, os.WriteFile(key, []byte("a key that signs the tokens"), 0o600))
-	c := etcdtest.New(t, etcdtest.Options{
-		Members: 1, Auth: etcdtest.Auth{RootPassword: "root"}, LogLevel: "error",
-		ExtraFlags: []string{"--auth-token=jwt,sign-method=HS256,priv-key=" + key},
-	})
-	root := c.Client(t)
-	cfg := configFor(t, c)
-	cfg.Cluster.Auth = config.Auth{Username: "root", Password: "root"}
-	cfg.Type, cfg.Ops, cfg.Duration, cfg.Rate = Write, 0, 3*time.Second, 50
-	cfg.Ready = func() {
-		_, err := root.RoleAdd(t.Context(), "new")
-		etcdtest.OK(t, err)
-	}
-	r, err := Run(t.Context(), cfg)
-	if err != nil || r.Operations.Succeeded == 0 {
-		t.Errorf("%v, %+v: %+v", err, r.Operations, r.Errors)
-	}
-	if n := keysLeft(t, c); n != 0 {
-		t.Errorf("%d keys are left", n)
+	jwt := "jwt,sign-method=HS256,priv-key=" + key
+
+	for name, test := range map[string]struct{ release, tokens, engine string }{
+		"JWT":         {tokens: jwt, engine: EngineAuto},
+		"simple":      {tokens: "simple", engine: EngineGRPC},
+		"JWT, 3.5":    {release: "3.5", tokens: jwt, engine: EngineGRPC},
+		"simple, 3.4": {release: "3.4", tokens: "simple", engine: EngineH2},
+		"JWT, 3.4":    {release: "3.4", tokens: jwt, engine: EngineH2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := etcdtest.Options{Members: 1, LogLevel: "error", ExtraFlags: []string{"--auth-token=" + test.tokens}}
+			o.Auth = etcdtest.Auth{RootPassword: "root", Users: []etcdtest.User{{Name: "bench", Password: "p", Roles: []string{"root"}}}}
+			if test.release != "" {
+				o.Binary = etcdtest.Binary(t, test.release)
+			}
+			c := etcdtest.New(t, o)
+
+			root := c.Client(t)
+			revokeTokens := func() {
+				if _, err := root.UserChangePassword(t.Context(), "bench", "p"); err != nil {
+					t.Error(err)
+				}
+			}
+
+			cfg := configFor(t, c)
+			cfg.Cluster.Auth, cfg.Engine = config.Auth{Username: "bench", Password: "p"}, test.engine
+			cfg.Ops, cfg.Connections, cfg.Clients = 100, 2, 4
+			cfg.Ready = revokeTokens
+			cfg.Progress = func(p Progress) {
+				if p.Elapsed == 0 { // A phase begins, such as the preparation or the cleanup.
+					revokeTokens()
+				}
+			}
+			for _, kind := range Types() {
+				cfg.Type = kind
+				mustComplete(t, cfg, Operations{Succeeded: cfg.Ops})
+			}
+			if n := keysLeft(t, c); n != 0 {
+				t.Errorf("%d keys are left", n)
+			}
+		})
 	}
 }
 

@@ -10,7 +10,6 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
@@ -236,16 +235,6 @@ func TestRunReconnectsWithinDialTimeout(t *testing.T) {
 			t.Errorf("%v, %+v, left %q", err, r.Operations, r.Leftover)
 		}
 		assertPrints(t, r, "reconnecting failed: endpoint "+c.Server(0).URL)
-	})
-}
-
-// TestRunLogsInAgainAfterInvalidToken: only the operation that meets the invalid token fails.
-func TestRunLogsInAgainAfterInvalidToken(t *testing.T) {
-	onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
-		c.Server(0).SetScript(fake.Script{Token: "first"})
-		cfg.Cluster.Auth = config.Auth{Username: "root", Password: "secret"}
-		cfg.Ready = after(1500*time.Millisecond, func() { c.Server(0).SetScript(fake.Script{Token: "second"}) })
-		mustComplete(t, cfg, Operations{Succeeded: 299, Failed: 1})
 	})
 }
 

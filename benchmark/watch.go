@@ -125,29 +125,30 @@ func (ws *watchers) add(ctx context.Context, i int, k keyspace) error {
 
 	limit := ws.driver.c.Cluster.DialTimeout + ws.driver.c.Timeout
 	timer := time.AfterFunc(limit, ws.cancel)
-	err = ws.start(ctx, conn, i, k)
+	l, err := ws.driver.login(ctx, conn.endpoint)
+	if err == nil {
+		err = l.do(ctx, func() error { return ws.start(ctx, conn, l.current(), i, k) })
+	}
 	if inTime := timer.Stop(); !inTime {
 		return fmt.Errorf("endpoint %s: no response within %v", conn.endpoint, limit)
 	}
 	return err
 }
 
-func (ws *watchers) start(ctx context.Context, conn watchConn, i int, k keyspace) error {
+func (ws *watchers) start(ctx context.Context, conn watchConn, token string, i int, k keyspace) error {
 	endpoint := conn.endpoint
-	token, err := ws.driver.login(ctx, endpoint)
-	if err != nil {
-		return err
-	}
-	if token != nil {
-		ctx = metadata.AppendToOutgoingContext(ctx, "token", token())
+	if token != "" {
+		ctx = metadata.AppendToOutgoingContext(ctx, "token", token)
 	}
 
 	stream, err := pb.NewWatchClient(conn).Watch(ctx)
 	if err != nil {
 		return fmt.Errorf("endpoint %s: %s", endpoint, watchFailure(err.Error()))
 	}
+
+	// Without fragments, a watcher that lags gets up to 1,000 revisions in one response, whatever their size.
 	err = stream.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{
-		CreateRequest: &pb.WatchCreateRequest{Key: []byte(k.prefix), RangeEnd: k.end()},
+		CreateRequest: &pb.WatchCreateRequest{Key: []byte(k.prefix), RangeEnd: k.end(), Fragment: true},
 	}})
 	if err != nil {
 		return fmt.Errorf("endpoint %s: %s", endpoint, watchFailure(err.Error()))

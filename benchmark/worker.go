@@ -1,6 +1,7 @@
 package benchmark
 
 import (
+	"errors"
 	"sync"
 	"time"
 
@@ -20,7 +21,7 @@ type worker struct {
 	mu        sync.Mutex
 	ops       []op
 	freeSlots []int // indexes of the unused entries in ops
-	// unsentSlots holds the indexes of the ops whose RPC never reached etcd. These RPCs are resent on
+	// unsentSlots holds the indexes of the ops whose RPC etcd has not applied. These RPCs are resent on
 	// the next connection.
 	unsentSlots []int
 	conn        *connection // nil while the worker is disconnected
@@ -34,6 +35,7 @@ type connection struct {
 
 	worker   *worker
 	endpoint string
+	login    *login
 	inFlight int // guarded by worker.mu
 	// recorder collects the results of the current phase, and is nil until the first phase starts. It is
 	// guarded by worker.mu.
@@ -97,6 +99,7 @@ func (w *worker) startNextLocked(p *phase, now int64) bool {
 	w.freeSlots = w.freeSlots[:len(w.freeSlots)-1]
 	o := &w.ops[slot]
 	o.index, o.due, o.started, o.step, o.kind = index, due, now, 0, 0
+	o.firstRejected = time.Time{}
 	p.work.begin(o)
 	if !w.reserveQuota(o) {
 		w.freeSlots = append(w.freeSlots, slot)
@@ -121,9 +124,15 @@ func (w *worker) reserveQuota(o *op) bool {
 
 // send queues the operation's RPC on the current connection. The caller must hold w.mu.
 func (w *worker) send(o *op) {
-	w.conn.inFlight++
-	w.conn.Send(&o.Call)
+	w.conn.send(o)
 	w.needsFlush = true
+}
+
+// send queues the operation's RPC. The caller must hold the worker's mu.
+func (c *connection) send(o *op) {
+	o.token = c.login.current()
+	c.inFlight++
+	c.Send(&o.Call)
 }
 
 func (w *worker) flush() {
@@ -193,16 +202,23 @@ func (w *worker) complete(c *connection, done []*rpc.Call) {
 		}
 	}
 
-	if w.conn != nil {
-		now := p.since(time.Now())
-		for w.startNextLocked(p, now) {
-		}
-		w.flushLocked()
-	}
-
+	w.startDue(p)
 	if finishedOps > 0 {
 		p.end(finishedOps)
 	}
+}
+
+// startDue starts as many of the due operations as the worker has room for, and flushes its connection. The caller
+// must hold w.mu.
+func (w *worker) startDue(p *phase) {
+	if w.conn == nil {
+		return
+	}
+
+	now := p.since(time.Now())
+	for w.startNextLocked(p, now) {
+	}
+	w.flushLocked()
 }
 
 // completeOne handles one finished RPC. It returns true if the whole operation is finished, and
@@ -210,7 +226,8 @@ func (w *worker) complete(c *connection, done []*rpc.Call) {
 func (w *worker) completeOne(p *phase, c *connection, o *op) bool {
 	c.inFlight--
 	switch {
-	case o.Code == codes.OK:
+	case o.Code == codes.OK, o.foundLeaseExpired():
+		o.firstRejected = time.Time{}
 		w.driver.observer.budget.acknowledge(o.Method, o.Request)
 		more, problem := p.work.end(o)
 		if more {
@@ -218,8 +235,7 @@ func (w *worker) completeOne(p *phase, c *connection, o *op) bool {
 				break
 			}
 			o.step++
-			c.inFlight++
-			c.Send(&o.Call)
+			c.send(o)
 			w.needsFlush = w.needsFlush || c == w.conn
 			return false
 		}
@@ -235,21 +251,54 @@ func (w *worker) completeOne(p *phase, c *connection, o *op) bool {
 	case o.Unsent:
 		w.unsentSlots = append(w.unsentSlots, o.Slot)
 		return false
+	case c.login.mayHelp(o.Message):
+		w.driver.goroutines.Go(func() { w.repeatAfterLogin(p, c, o) })
+		return false
 	default:
 		c.recorder.recordFailure(o.kind, o.Code.String(), o.Message)
-		w.driver.renewLogin(c.endpoint, o)
 	}
 
 	w.freeSlots = append(w.freeSlots, o.Slot)
 	return true
 }
 
-// attach gives the worker a new connection and resends any calls that never reached etcd. If the
-// old connection is still open, it is closed once its calls have completed.
-func (w *worker) attach(endpoint string, conn rpc.Conn) *connection {
+// repeatAfterLogin resends an RPC whose token etcd rejected on connection c. The operation fails if no login helps,
+// and counts as neither a success nor a failure if the run ends first.
+func (w *worker) repeatAfterLogin(p *phase, c *connection, o *op) {
+	if o.firstRejected.IsZero() {
+		o.firstRejected = time.Now()
+	}
+	err := c.login.recoverFrom(w.driver.ctx, errors.New(o.Message), o.token, o.firstRejected)
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	c := &connection{Conn: conn, worker: w, endpoint: endpoint}
+
+	switch {
+	case w.driver.ended():
+	case err == nil && w.conn == nil:
+		w.unsentSlots = append(w.unsentSlots, o.Slot)
+		return
+	case err == nil:
+		w.send(o)
+		w.flushLocked()
+		return
+	default:
+		c.recorder.mu.Lock()
+		c.recorder.recordFailure(o.kind, o.Code.String(), err.Error())
+		c.recorder.mu.Unlock()
+	}
+
+	w.freeSlots = append(w.freeSlots, o.Slot)
+	w.startDue(p)
+	p.end(1)
+}
+
+// attach gives the worker a new connection and resends any calls that never reached etcd. If the
+// old connection is still open, it is closed once its calls have completed.
+func (w *worker) attach(endpoint string, conn rpc.Conn, l *login) *connection {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	c := &connection{Conn: conn, worker: w, endpoint: endpoint, login: l}
 	old := w.conn
 	w.conn = c
 	if w.phase != nil {
@@ -258,10 +307,7 @@ func (w *worker) attach(endpoint string, conn rpc.Conn) *connection {
 			w.send(&w.ops[slot])
 		}
 		w.unsentSlots = w.unsentSlots[:0]
-		now := w.phase.since(time.Now())
-		for w.startNextLocked(w.phase, now) {
-		}
-		w.flushLocked()
+		w.startDue(w.phase)
 	}
 	if old != nil && old.inFlight == 0 {
 		_ = old.Close()

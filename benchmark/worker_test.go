@@ -30,10 +30,10 @@ func TestUnsentCallIsRetriedOnNewConnection(t *testing.T) {
 		w.freeSlots = nil
 		o := &w.ops[0]
 		first, second := &recordingConn{}, &recordingConn{}
-		c := w.attach("a", first)
+		c := w.attach("a", first, nil)
 		w.send(o)
 		if moved {
-			w.attach("a", second)
+			w.attach("a", second, nil)
 		}
 		o.Code, o.Unsent = codes.Unavailable, true
 		w.complete(c, []*rpc.Call{&o.Call})
@@ -42,7 +42,7 @@ func TestUnsentCallIsRetriedOnNewConnection(t *testing.T) {
 				t.Errorf("sent %d times on a connection that accepts no calls", len(first.sent))
 			}
 			w.detach(c)
-			w.attach("a", second)
+			w.attach("a", second, nil)
 		}
 		if len(second.sent) != 1 || second.flushes == 0 || c.inFlight != 0 || w.conn.inFlight != 1 {
 			t.Errorf("moved %v: sent %d times, %d flushes, %d and %d in flight", moved, len(second.sent), second.flushes, c.inFlight, w.conn.inFlight)

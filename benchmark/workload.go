@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"sync/atomic"
+	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
@@ -25,7 +27,12 @@ type op struct {
 	started int64 // actual start time, in nanoseconds since the phase began
 
 	messages [][]byte // private copies of the workload's request templates
-	lease    int64    // ID of the lease that still has to be revoked, if any
+
+	token         string    // the auth token when the current RPC was sent
+	firstRejected time.Time // when etcd first rejected a token for the current RPC; zero if it has not
+
+	lease          int64     // ID of the lease that still has to be revoked, if any
+	leaseRequested time.Time // when the latest grant began
 }
 
 // kind is a type of operation within a workload.
@@ -288,14 +295,20 @@ func (leases) kinds() []kind         { return []kind{{name: "grant"}, {name: "re
 func (leases) templates() []template { return nil }
 
 func (leases) begin(o *op) {
-	var m proto.Message = &pb.LeaseGrantRequest{TTL: leaseTTL}
-	o.kind, o.Method = 0, rpc.LeaseGrant
-	if o.lease != 0 {
-		m = &pb.LeaseRevokeRequest{ID: o.lease}
-		o.kind, o.Method = 1, rpc.LeaseRevoke
+	if o.lease == 0 {
+		o.kind, o.Method, o.Request = 0, rpc.LeaseGrant, encode(&pb.LeaseGrantRequest{TTL: leaseTTL})
+		o.leaseRequested = time.Now()
+		return
 	}
+
+	o.kind, o.Method, o.Request = 1, rpc.LeaseRevoke, encode(&pb.LeaseRevokeRequest{ID: o.lease})
 	o.lease = 0
-	o.Request = encode(m)
+}
+
+// foundLeaseExpired reports whether the RPC revoked a lease that had outlived its TTL, as happens to a client that
+// is rarely needed at the run's rate. etcd commits such a revocation like any other, so it counts as a success.
+func (o *op) foundLeaseExpired() bool {
+	return o.Method == rpc.LeaseRevoke && o.Code == codes.NotFound && o.Ended.Sub(o.leaseRequested) >= leaseTTL*time.Second
 }
 
 func (leases) end(o *op) (bool, string) {

@@ -1,12 +1,17 @@
 package benchmark
 
 import (
+	"context"
 	"slices"
 	"testing"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
 )
 
 // TestRequestTemplateIsPatchedCorrectly: an encoded message has the values that were patched into it.
@@ -53,5 +58,26 @@ func TestVarintFieldIsReadFromRangeResponse(t *testing.T) {
 		for i := range m { // cut off anywhere, it must not panic
 			varintField(m[:i], rangeCountField)
 		}
+	}
+}
+
+// TestMissingLeaseIsAnErrorOnlyWithinItsTTL: a client that is idle for longer must expect its lease to be gone.
+func TestMissingLeaseIsAnErrorOnlyWithinItsTTL(t *testing.T) {
+	for idle, want := range map[time.Duration]Operations{
+		(leaseTTL - 1) * time.Second: {Succeeded: 1, Failed: 1},
+		(leaseTTL + 1) * time.Second: {Succeeded: 2},
+	} {
+		onFakes(t, 1, func(t *testing.T, c *fake.Cluster, cfg Config) {
+			c.Server(0).SetScript(fake.Script{Before: func(_ context.Context, method string) error {
+				if method == "Lease/LeaseRevoke" {
+					return rpctypes.ErrGRPCLeaseNotFound
+				}
+				return nil
+			}})
+
+			cfg.Type, cfg.Connections, cfg.Clients = Lease, 1, 1
+			cfg.Ops, cfg.Duration, cfg.Rate = 2, 0, 1/idle.Seconds()
+			mustComplete(t, cfg, want)
+		})
 	}
 }
