@@ -55,7 +55,7 @@ func newRoster(o Observation, main ID, list chosenList) roster {
 		if a.unattributable(list) {
 			continue
 		}
-		if id := endpointOwner(a, main, list, o.Remembered); id.Member != 0 {
+		if id := endpointOwner(o, a, main, list); id.Member != 0 {
 			groups[entryKey{id, clones[i]}] = append(groups[entryKey{id, clones[i]}], i)
 		}
 	}
@@ -105,30 +105,38 @@ func (e *rosterEntry) dropOtherMembers() {
 
 // endpointOwner returns the member that an endpoint belongs to. In order of preference, this is the
 // member that responded, the member that last responded there, or the member that advertises the
-// URL.
-func endpointOwner(a Answer, main ID, list chosenList, prevMembers []ListedMember) Identity {
+// URL. The last two swap places if the former has another endpoint, because it then came here by a wrong DNS answer.
+func endpointOwner(o Observation, a Answer, main ID, list chosenList) Identity {
 	if id := a.Identity(); id.Member != 0 {
 		if id.Cluster != main {
 			return Identity{}
 		}
 		return id
 	}
-	for _, id := range []Identity{a.Last, {main, a.Wanted}} {
+
+	members := list.Members
+	if !list.ok {
+		members = o.Remembered
+	}
+	advertiser := Identity{main, Advertiser(members, a.Endpoint)}
+
+	candidates := []Identity{a.Last, {main, a.Wanted}, advertiser}
+	if a.Configured && leadsElsewhereToo(o.Answers, a) {
+		candidates = []Identity{advertiser, a.Last}
+	}
+	for _, id := range candidates {
 		if id.Member != 0 && id.Cluster == main && !list.excludes(id.Member) {
 			return id
 		}
 	}
-	candidates := list.Members
-	if !list.ok {
-		candidates = prevMembers
-	}
-	advertises := func(m ListedMember) bool { return m.Advertises(a.Endpoint) }
-	i := slices.IndexFunc(candidates, advertises)
-	if i < 0 || slices.ContainsFunc(candidates[i+1:], advertises) {
-		// Either no member advertises the URL, or several do (for example, localhost).
-		return Identity{}
-	}
-	return Identity{main, candidates[i].ID}
+	return Identity{}
+}
+
+// leadsElsewhereToo reports whether another configured endpoint leads to the member that last responded at this one.
+func leadsElsewhereToo(answers []Answer, a Answer) bool {
+	return slices.ContainsFunc(answers, func(other Answer) bool {
+		return other.Configured && other.Endpoint != a.Endpoint && DestinationOf(other).Member == a.Last
+	})
 }
 
 // SameEndpoint reports whether two URLs have the same host and port, regardless of the

@@ -73,9 +73,9 @@ func (c *Conn) StatusUntil(ctx context.Context) (*cluster.Status, *cluster.Failu
 }
 
 // Identify returns the member that answers, or the zero value and an error. It does not log in, which would
-// cost the cluster a raft proposal, but uses the token of a connection to the same address.
-func (c *Conn) Identify(ctx context.Context, tokenOf *Conn) (cluster.Identity, error) {
-	ctx, cancel := context.WithTimeout(tokenOf.authorize(ctx), c.opts.LinearizableTimeout)
+// cost the cluster a raft proposal, but uses the token that [Conn.WithToken] has added to ctx.
+func (c *Conn) Identify(ctx context.Context) (cluster.Identity, error) {
+	ctx, cancel := context.WithTimeout(ctx, c.opts.LinearizableTimeout)
 	defer cancel()
 
 	var resp interface{ GetHeader() *pb.ResponseHeader }

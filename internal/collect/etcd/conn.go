@@ -124,11 +124,11 @@ func (c *Conn) Failure(err error, since time.Time) *cluster.Failure {
 // gRPC, see status.Code, and errors.Is compares them with those of rpctypes.
 func (c *Conn) Call(ctx context.Context, do func(context.Context) error) error {
 	token := c.login.current()
-	err := do(c.authorize(ctx))
+	err := do(c.WithToken(ctx))
 	if err != nil {
 		err = c.renewToken(ctx, err, token)
 		if err == nil {
-			err = do(c.authorize(ctx))
+			err = do(c.WithToken(ctx))
 		}
 	}
 
@@ -206,8 +206,8 @@ func wantsLogin(r cluster.Reason, token string) bool {
 	return r == cluster.ReasonAuth || r == cluster.ReasonDenied && token == ""
 }
 
-// authorize adds the token to a call, if there is one.
-func (c *Conn) authorize(ctx context.Context) context.Context {
+// WithToken adds the current token to ctx, if there is one. It may be sent only to the address of c.
+func (c *Conn) WithToken(ctx context.Context) context.Context {
 	if t := c.login.current(); t != "" {
 		return metadata.AppendToOutgoingContext(ctx, "token", t)
 	}

@@ -49,7 +49,7 @@ func (c *Conn) Watch(ctx context.Context, prefix string, from Position, handle f
 	streamCtx := metadata.AppendToOutgoingContext(ctx, rpctypes.MetadataRequireLeaderKey, rpctypes.MetadataHasLeader)
 	token := c.login.current()
 	next = from
-	stream, err := pb.NewWatchClient(c.channel).Watch(c.authorize(streamCtx))
+	stream, err := pb.NewWatchClient(c.channel).Watch(c.WithToken(streamCtx))
 	if err != nil {
 		return next, err
 	}

@@ -89,10 +89,7 @@ func (o *Observer) reachable(ctx context.Context, a Advertised) (bool, cluster.R
 		if !cluster.SameEndpoint(e.URL, u) || etcd.Secure(e.URL) != etcd.Secure(u) {
 			continue
 		}
-		e.mu.Lock()
-		last := e.last.Member
-		e.mu.Unlock()
-		if e.Connected() && last == a.Member {
+		if e.Connected() && e.member() == a.Member {
 			return true, ""
 		}
 	}

@@ -73,7 +73,7 @@ func TestMembersStayStableBehindGateway(t *testing.T) {
 	// Probes and digests need a separate endpoint for each member.
 	probed := map[cluster.ID]string{}
 	for _, target := range c.memberEndpoints() {
-		probed[target.last.Member] = target.URL
+		probed[target.member()] = target.URL
 	}
 	for _, m := range e.Members() {
 		if got := probed[cluster.ID(m.ID())]; got != m.ClientURL() {

@@ -29,8 +29,7 @@ const searchInterval = 5 * time.Second
 
 // searchState tracks the attempts to reach a member at an advertised address.
 type searchState struct {
-	found      bool // the member has responded here
-	configured bool // it has done so only through a configured endpoint
+	found bool // the member has responded here
 	// failure is the error from the last attempt. It is nil before the first attempt and once the
 	// member has responded.
 	failure *cluster.Failure
@@ -51,34 +50,6 @@ func (s *searchState) record(a cluster.Answer) {
 	f := a.StatusFailure
 	s.astray = f != nil && f.Reason == cluster.ReasonWrongMember
 	s.down = f != nil && (f.Reason.Down() || f.Reason.TLS() || s.astray)
-}
-
-func (e *endpoint) searchResult() searchState {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	return searchState{found: e.search.found, failure: e.search.failure}
-}
-
-// recordReachable records that a member has responded at a configured endpoint, if it advertises that URL.
-// Its failures there then count even if a wrong DNS answer makes the endpoint look like a load balancer.
-// The caller must hold o.mu.
-func (o *Observer) recordReachable(e *endpoint, id cluster.ID) {
-	key := memberURL{id, e.URL}
-	if id == 0 || e.retired || o.searches[key].found {
-		return
-	}
-
-	if id == advertiser(o.list, e.URL) {
-		o.searches[key] = searchState{found: true, configured: true}
-	}
-}
-
-// forgetUnconfigured undoes recordReachable for all but the given URLs. An endpoint may have been removed
-// because direct access has ended, so a failure there says nothing about the member. The caller must hold o.mu.
-func (o *Observer) forgetUnconfigured(urls []string) {
-	maps.DeleteFunc(o.searches, func(key memberURL, s searchState) bool {
-		return s.configured && !slices.Contains(urls, key.url)
-	})
 }
 
 // searchMembers starts background retries for members that have not responded at their advertised
@@ -241,7 +212,7 @@ func (o *Observer) discover(m cluster.Membership) []*endpoint {
 			continue
 		}
 		prev := o.searches[memberURL{listed.ID, e.URL}]
-		e.search.found, e.search.failure = prev.found, prev.failure
+		e.search.found, e.search.failure = prev.found || o.sightedAt(e.URL, listed.ID), prev.failure
 		o.endpoints = append(o.endpoints, e)
 		e.standby = m.Lost(listed.ID)
 		if !e.standby && prev.failure == nil {
@@ -256,10 +227,21 @@ func (o *Observer) discover(m cluster.Membership) []*endpoint {
 // must hold mu.
 func (o *Observer) isConfiguredFor(u string, id cluster.ID) bool {
 	return slices.ContainsFunc(o.endpoints, func(e *endpoint) bool {
+		behind := e.destination()
+		otherMember := behind.Kind != cluster.UnknownDestination && behind.Member.Member != id
+		return !e.Advertised && !otherMember && cluster.SameEndpoint(e.URL, u)
+	})
+}
+
+// sightedAt reports whether the member has responded at a configured endpoint with the URL that only it
+// advertises. Its failures there then count, even if a wrong DNS answer has since led that endpoint elsewhere.
+// The caller must hold mu.
+func (o *Observer) sightedAt(u string, id cluster.ID) bool {
+	isMember := func(s cluster.Sighting) bool { return s.Member.Member == id && s.Advertiser == id }
+	return slices.ContainsFunc(o.endpoints, func(e *endpoint) bool {
 		e.mu.Lock()
 		defer e.mu.Unlock()
-		otherMember := e.balanced || e.last.Member != 0 && e.last.Member != id
-		return !e.Advertised && !otherMember && cluster.SameEndpoint(e.URL, u)
+		return e.URL == u && slices.ContainsFunc(e.sightings, isMember)
 	})
 }
 

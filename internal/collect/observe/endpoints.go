@@ -2,7 +2,6 @@ package observe
 
 import (
 	"errors"
-	"reflect"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -28,24 +27,14 @@ type endpoint struct {
 	// skip it until a background search has reached the member here.
 	standby bool
 
-	mu sync.Mutex // guards the fields below
-	// last is the member that last responded at this endpoint. It is zero if the endpoint is a load
-	// balancer.
-	last              cluster.Identity
-	identifiedAt      time.Time  // start of the round that last identified the member
-	prevCluster       cluster.ID // the cluster that responded before last.Cluster
-	balanced          bool       // the endpoint is a load balancer
-	balancerConfirmed bool       // see confirmBalancer
-	balancerChecked   bool       // see detectBalancers
-	multiMemberRounds int        // consecutive rounds in which two members responded on one connection
-	// balancedPerCall is true if a proxy balances individual RPCs across members. It is set when
-	// multiMemberRounds reaches 2, because a reconnect can also make two members respond within a single
-	// round.
-	balancedPerCall bool
-	route           routeState
-	unidentified    bool // no member was identified in the last round
-	learner         bool
-	search          searchState // progress in reaching expectedMember at this address
+	mu        sync.Mutex // guards the fields below
+	sightings cluster.Sightings
+	// behind is what the sightings and the member list add up to. Only Observer.sight writes these two fields.
+	behind       cluster.Destination
+	routeChecked time.Time // when checkRoute last opened new connections
+	unidentified bool      // no member was identified in the last round
+	learner      bool
+	search       searchState // progress in reaching expectedMember at this address
 	// quotaMissing is set if the member's Status does not include its quota.
 	quotaMissing bool
 }
@@ -56,7 +45,7 @@ func (o *Observer) dial(a etcd.Address, expectedMember cluster.ID) (*endpoint, e
 	if err != nil {
 		return nil, err
 	}
-	return &endpoint{Conn: conn, expectedMember: expectedMember, route: routeState{checked: time.Now()}}, nil
+	return &endpoint{Conn: conn, expectedMember: expectedMember, routeChecked: time.Now()}, nil
 }
 
 // SetEndpoints replaces the configured endpoints with the given URLs, which must be in canonical
@@ -103,7 +92,6 @@ func (o *Observer) SetEndpoints(urls []string) error {
 		}
 	}
 	o.endpoints = next
-	o.forgetUnconfigured(urls)
 	return nil
 }
 
@@ -145,7 +133,7 @@ func (o *Observer) updateFromRound(r *round, v cluster.Verdict) {
 		o.conflictingIDs = v.ClusterIDs
 	}
 
-	m, before := v.Membership(), o.list
+	m := v.Membership()
 	hasNewerList := m.Confirmed && !r.start.Before(o.listedAt) // rounds may end out of order
 	if hasNewerList {
 		o.list, o.listedAt = m.List, r.start
@@ -159,22 +147,16 @@ func (o *Observer) updateFromRound(r *round, v cluster.Verdict) {
 		o.memberListURL = r.respondingURL() // A member that hangs would use up every short round.
 	}
 	if len(m.List) > 0 && (hasNewerList || o.list == nil) {
-		o.peers = m.List
+		o.peers, o.peersCluster = m.List, m.Main
 	}
 
 	for _, q := range r.queries {
-		q.endpoint.recordIdentity(q.answer, r.start, o.list)
-		o.returnToAdvertiser(q.endpoint, q.answer, r.start)
-		if q.endpoint.Advertised {
-			o.searches[memberURL{q.endpoint.expectedMember, q.endpoint.URL}] = q.endpoint.searchResult()
-		} else {
-			o.recordReachable(q.endpoint, q.answer.Identity().Member)
-		}
+		o.recordAnswer(q.endpoint, q.answer, r.start)
 	}
 
 	if hasNewerList {
 		o.pruneDiscovered(m)
-		r.resetStaleIdentities(&v, before)
+		r.forgetStoppedClusters(&v)
 	}
 	o.searchMembers()
 }
@@ -187,101 +169,4 @@ func (r *round) respondingURL() string {
 		}
 	}
 	return ""
-}
-
-// recordIdentity records which member responded at the endpoint. If a different member responds
-// while the previous one is still in the cluster, the endpoint is marked as a load balancer. Its
-// failures are then no longer attributed to any member, until returnToAdvertiser or checkRoute
-// takes the mark back.
-func (e *endpoint) recordIdentity(a cluster.Answer, at time.Time, list []cluster.ListedMember) {
-	id := a.Identity()
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	e.search.record(a)
-	e.unidentified = id.Member == 0
-	if f := a.StatusFailure; f != nil && f.Reason == cluster.ReasonWrongMember {
-		e.last = cluster.Identity{} // Probes would measure the wrong member.
-	}
-	if id.Member == 0 || at.Before(e.identifiedAt) {
-		// Ignore unidentified and outdated responses. An outdated one may come from the member that
-		// used to be at this address, which would make the endpoint look like a load balancer.
-		return
-	}
-	e.identifiedAt = at
-
-	if a.Status != nil && a.Read.From.Member != 0 {
-		e.multiMemberRounds++
-		if a.Read.From == id {
-			e.multiMemberRounds = 0
-		}
-		e.balancedPerCall = e.balancedPerCall || e.multiMemberRounds == 2
-	}
-
-	e.learner = a.Status != nil && a.Status.IsLearner
-	e.quotaMissing = a.Status != nil && !a.Status.Quota.OK
-
-	switch {
-	case e.balanced:
-	case a.Read.From != id && a.Read.From.Cluster == id.Cluster:
-		e.balanced, e.last = true, cluster.Identity{}
-	case e.last.Member == 0 || e.last == id:
-		e.last = id
-	case e.last.Cluster != id.Cluster:
-		e.prevCluster, e.last = e.last.Cluster, id // A different cluster does not indicate a load balancer.
-	case len(list) == 0, slices.ContainsFunc(list, func(m cluster.ListedMember) bool { return m.ID == e.last.Member }):
-		e.balanced, e.last = true, cluster.Identity{}
-	default:
-		e.last = id // the previous member was replaced
-	}
-}
-
-// resetStaleIdentities forgets which member is behind a configured endpoint if the verdict
-// contradicts that mapping. The verdict's member list must come from a member with a quorum. The
-// before argument is the previous member list. The caller must hold r.mu.
-func (r *round) resetStaleIdentities(v *cluster.Verdict, before []cluster.ListedMember) {
-	configured := slices.DeleteFunc(slices.Clone(r.queries), func(q *query) bool { return q.endpoint.Advertised })
-	inMainCluster := 0
-	for _, q := range configured {
-		if q.answer.Identity().Cluster == v.MainCluster {
-			inMainCluster++
-		}
-	}
-	listChanged := before != nil && !reflect.DeepEqual(before, v.List)
-
-	for _, q := range configured {
-		e := q.endpoint
-		reassigned := listChanged && advertiser(before, e.URL) != advertiser(v.List, e.URL)
-
-		e.mu.Lock()
-		var outdated bool
-		switch failure := q.answer.StatusFailure; {
-		case e.balanced: // Members that swap their addresses look like a load balancer.
-			outdated = reassigned
-		case e.last.Member == 0, q.answer.Identity().Member != 0:
-		case e.last.Cluster == v.MainCluster:
-			removed := v.Member(e.last.Member) == nil
-			outdated = removed || reassigned
-		default:
-			// The endpoint last led to a different cluster. Treat that cluster as stopped only if the
-			// connection is refused, since after a timeout it may still be running. Most of the configured
-			// endpoints must also lead to the main cluster. Otherwise, the stopped cluster might be the one
-			// that the user meant to monitor.
-			stopped := failure != nil && failure.Reason == cluster.ReasonRefused && 2*inMainCluster > len(configured)
-			outdated = stopped || !slices.Contains(v.ClusterIDs, e.last.Cluster)
-		}
-		if outdated {
-			e.attributeTo(cluster.Identity{})
-		}
-		e.mu.Unlock()
-	}
-}
-
-// advertiser returns the member that advertises the URL, or 0 if no member or several members do.
-func advertiser(list []cluster.ListedMember, url string) cluster.ID {
-	advertises := func(m cluster.ListedMember) bool { return m.Advertises(url) }
-	i := slices.IndexFunc(list, advertises)
-	if i < 0 || slices.ContainsFunc(list[i+1:], advertises) {
-		return 0
-	}
-	return list[i].ID
 }

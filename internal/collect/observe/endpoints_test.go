@@ -107,19 +107,3 @@ func TestSetEndpointsRejectsInvalidURL(t *testing.T) {
 		t.Error("the endpoints changed")
 	}
 }
-
-// A round that ends late may still report a member that has been replaced. That
-// does not mean that there is a load balancer.
-func TestStaleMemberIDDoesNotImplyLoadBalancer(t *testing.T) {
-	t.Parallel()
-	began, e := time.Now(), &endpoint{}
-	answers := func(id cluster.ID) cluster.Answer {
-		return cluster.Answer{Status: &cluster.Status{ClusterID: 1, MemberID: id}}
-	}
-	e.recordIdentity(answers(2), began, []cluster.ListedMember{{ID: 2}})
-	e.recordIdentity(answers(3), began.Add(2*time.Second), []cluster.ListedMember{{ID: 3}})
-	e.recordIdentity(answers(2), began.Add(time.Second), []cluster.ListedMember{{ID: 3}})
-	if e.balanced || e.last.Member != 3 {
-		t.Errorf("balanced: %t, last: %v", e.balanced, e.last)
-	}
-}

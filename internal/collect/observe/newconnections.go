@@ -38,7 +38,7 @@ func (o *Observer) CheckNewConnections(ctx context.Context) time.Duration {
 func (o *Observer) NewConnections(v *cluster.Verdict) cluster.NewConnections {
 	connections := cluster.NewConnections{}
 	for _, e := range o.currentEndpoints() {
-		id := e.lastIdentity()
+		id := e.destination().Member
 		m := v.Member(id.Member)
 		if m == nil || m.ClusterID != id.Cluster || cluster.IsFalse(m.Up) {
 			continue
@@ -61,10 +61,4 @@ func (o *Observer) NewConnections(v *cluster.Verdict) cluster.NewConnections {
 		}
 	}
 	return connections
-}
-
-func (e *endpoint) lastIdentity() cluster.Identity {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	return e.last
 }

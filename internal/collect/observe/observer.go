@@ -97,9 +97,10 @@ type Observer struct {
 	listedAt  time.Time                 // the start of the round that fetched that list
 	// peers is the member list from which peer URLs are taken. It may come from a member without a
 	// quorum until a better list is available.
-	peers     []cluster.ListedMember
-	leader    cluster.Claim // the leader confirmed in the last round
-	hasQuorum bool          // the last round confirmed a quorum
+	peers        []cluster.ListedMember
+	peersCluster cluster.ID    // the cluster that peers belongs to
+	leader       cluster.Claim // the leader confirmed in the last round
+	hasQuorum    bool          // the last round confirmed a quorum
 	// conflictingIDs holds the cluster IDs from the last round in which the endpoints belonged to
 	// several clusters.
 	conflictingIDs []cluster.ID
@@ -199,7 +200,7 @@ func (o *Observer) AwaitDisconnect(ctx context.Context) {
 func (o *Observer) Certificates() []cluster.Certificate {
 	var balancers []string
 	for _, e := range o.currentEndpoints() {
-		if e.isBalancer() {
+		if e.destination().Kind == cluster.SeveralMembers {
 			balancers = append(balancers, e.URL)
 		}
 	}
@@ -277,7 +278,7 @@ func (o *Observer) Members() []MemberEndpoint {
 	var out []MemberEndpoint
 	for _, e := range o.memberEndpoints() {
 		e.mu.Lock()
-		out = append(out, MemberEndpoint{Address: e.Address, Conn: e.Conn, Member: e.last.Member, QuotaMissing: e.quotaMissing})
+		out = append(out, MemberEndpoint{Address: e.Address, Conn: e.Conn, Member: e.behind.Member.Member, QuotaMissing: e.quotaMissing})
 		e.mu.Unlock()
 	}
 	return out
@@ -287,9 +288,5 @@ func (o *Observer) Members() []MemberEndpoint {
 func (o *Observer) MemberIDs() []cluster.ID {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	var ids []cluster.ID
-	for _, m := range o.list {
-		ids = append(ids, m.ID)
-	}
-	return ids
+	return idsOf(o.list)
 }

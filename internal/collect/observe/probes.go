@@ -93,11 +93,7 @@ func (o *Observer) Probe(ctx context.Context, wg *sync.WaitGroup, opts ProbeOpti
 // IsProbed reports whether the member is included in the current probe cycle.
 func (o *Observer) IsProbed(member cluster.ID) bool {
 	probed := o.probed.Load()
-	return probed != nil && slices.ContainsFunc(*probed, func(e *endpoint) bool {
-		e.mu.Lock()
-		defer e.mu.Unlock()
-		return e.last.Member == member
-	})
+	return probed != nil && slices.ContainsFunc(*probed, func(e *endpoint) bool { return e.member() == member })
 }
 
 // prober probes the members in round-robin order. A cycle visits each member once.
@@ -169,41 +165,11 @@ func (p *prober) writeSuspended() bool {
 	return suspended
 }
 
-// memberEndpoints returns one endpoint for each member that has ever responded. Of several, it chooses the
-// one where the member responded last, and the first one if all of them work.
-func (o *Observer) memberEndpoints() []*endpoint {
-	o.mu.Lock() // A round must not be seen half recorded.
-	defer o.mu.Unlock()
-
-	type choice struct {
-		index int
-		at    time.Time
-	}
-	var out []*endpoint
-	chosen := map[cluster.Identity]choice{}
-	for _, e := range o.endpoints {
-		e.mu.Lock()
-		id, at := e.last, e.identifiedAt
-		e.mu.Unlock()
-
-		switch before, seen := chosen[id]; {
-		case id.Member == 0:
-		case !seen:
-			chosen[id] = choice{index: len(out), at: at}
-			out = append(out, e)
-		case at.After(before.at):
-			chosen[id] = choice{index: before.index, at: at}
-			out[before.index] = e
-		}
-	}
-	return out
-}
-
 // onlyDiscovered reports whether the member behind the endpoint has no configured endpoint, working or not.
 func (o *Observer) onlyDiscovered(e *endpoint) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return e.Advertised && !o.configuredElsewhere(e, e.lastIdentity())
+	return e.Advertised && !o.configuredElsewhere(e, e.destination().Member)
 }
 
 // start queues a probe. The probe is sent immediately unless another of the same type is in flight
@@ -249,9 +215,7 @@ func (p *prober) stopping(ctx context.Context) bool {
 
 // request sends one probe request. The caller fills in the result's Latencies field.
 func (p *prober) request(ctx context.Context, e *endpoint, op string) ProbeResult {
-	e.mu.Lock()
-	r := ProbeResult{Member: e.last.Member, Op: op}
-	e.mu.Unlock()
+	r := ProbeResult{Member: e.member(), Op: op}
 
 	timeout := p.observer.opts.LinearizableTimeout
 	if op == OpReadSerializable {

@@ -81,8 +81,9 @@ func (r *round) newQuery(e *endpoint) *query {
 	q := &query{
 		endpoint: e,
 		answer: cluster.Answer{
-			Endpoint: e.URL, Configured: !e.Advertised, Wanted: e.expectedMember, Last: e.last, Former: e.prevCluster,
-			Reached: e.search.found, Balanced: e.balanced, Scattered: e.balancedPerCall,
+			Endpoint: e.URL, Configured: !e.Advertised, Wanted: e.expectedMember, Reached: e.search.found,
+			Last: e.behind.Member, Former: e.sightings.FormerCluster(),
+			Balanced: e.behind.Kind == cluster.SeveralMembers, Scattered: e.behind.PerCall,
 		},
 	}
 	if f := e.search.failure; e.Advertised && f != nil && !r.observer.opts.judgesUnreached() {

@@ -1,34 +1,90 @@
 package observe
 
+// A persistent connection shows where an endpoint led when it was opened, which may be months ago. This file
+// opens new connections to find out where it leads now, and replaces connections that have gone astray.
+
 import (
 	"context"
+	"math"
 	"slices"
+	"sync"
 	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
-// A persistent connection shows where an endpoint led when it was opened, which may be months ago. This file
-// finds out where the endpoint leads now. It replaces connections that have gone astray, and takes back the
-// conclusion that an endpoint is a load balancer.
-
 const (
+	// balancerConnections is the number of extra connections opened to detect a load balancer. A
+	// balancer that picks one of three members at random escapes detection about once in 2000
+	// attempts.
+	balancerConnections = 7
+	// balancerTimeout limits how long load balancer detection can delay a round.
+	balancerTimeout = time.Second
 	// routeRefresh is the interval between checks of an endpoint that works, but that its member does not
 	// advertise. A tunnel or a virtual IP address can be redirected without any other sign.
 	routeRefresh = 5 * time.Minute
-	// steadyChecks is how many checks in a row must find the same member behind a load balancer, which may
-	// well prefer one member for a few minutes.
-	steadyChecks = 5
 )
 
-// routeState holds the results of checkRoute.
-type routeState struct {
-	checked time.Time
-	member  cluster.Identity // the one that all new connections reached in the last check
-	streak  int              // how many checks in a row have found that member behind a load balancer
+// rejectsToken stands for a server that does not reveal its identity because it rejects our token. A member
+// forgets a token that is only used at other members.
+var rejectsToken = cluster.Identity{Cluster: math.MaxUint64}
+
+func isMember(id cluster.Identity) bool { return id.Member != 0 }
+
+// detectBalancers checks each configured endpoint once for a load balancer, and reports whether the round has
+// any. This must happen before an endpoint's results are attributed to a member, or the time series would jump
+// to another member on every reconnect.
+func (r *round) detectBalancers(ctx context.Context, m cluster.Membership) bool {
+	ctx, cancel := context.WithTimeout(ctx, balancerTimeout)
+	defer cancel()
+
+	var wg sync.WaitGroup
+	r.mu.Lock()
+	for _, q := range r.queries {
+		if id := q.answer.Identity(); !q.answer.Balanced && q.endpoint.mayBeBalancer(id, m.List) {
+			wg.Go(func() { r.checkBalancer(ctx, q, id) })
+		}
+	}
+	r.mu.Unlock()
+	wg.Wait()
+
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.ContainsFunc(r.queries, func(q *query) bool { return q.answer.Balanced })
+}
+
+// mayBeBalancer reports whether the endpoint at which this member responded has yet to be checked. An address
+// that the member advertises needs no check, unless all the other members advertise it too.
+func (e *endpoint) mayBeBalancer(id cluster.Identity, list []cluster.ListedMember) bool {
+	listed, newest := cluster.FindMember(list, id.Member), e.newestSighting()
+	checked := newest.Member == id && newest.Checks > 0
+	if e.Advertised || checked || listed.ID == 0 || len(list) < 2 {
+		return false
+	}
+	return !listed.Advertises(e.URL) || sharedAddresses(list)[cluster.HostPort(e.URL)] > 0
+}
+
+// checkBalancer opens extra connections to the endpoint, to see whether another member responds on any of them.
+func (r *round) checkBalancer(ctx context.Context, q *query, id cluster.Identity) {
+	isOther := func(got cluster.Identity) bool { return isMember(got) && got.Member != id.Member }
+	reached := r.observer.membersBehind(q.endpoint.WithToken(ctx), q.endpoint, balancerConnections, isOther)
+	shared := slices.ContainsFunc(reached, isOther)
+
+	s := cluster.Sighting{At: r.start, Member: id, Checks: 1}
+	if shared { // Unlike the member's identity, this holds even if a later round has ended by now.
+		s = cluster.Sighting{At: time.Now(), Member: id, Company: cluster.OnOtherConnection}
+	}
+
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	q.answer.Balanced = q.answer.Balanced || shared
+	r.observer.mu.Lock()
+	defer r.observer.mu.Unlock()
+	r.observer.sight(q.endpoint, s)
 }
 
 // checkRoute compares the member on the persistent connection with those on new connections, if they may differ.
@@ -36,57 +92,64 @@ func (o *Observer) checkRoute(ctx context.Context, e *endpoint) {
 	o.mu.Lock()
 	list, hasQuorum := o.list, o.hasQuorum
 	o.mu.Unlock()
-	due, balanced := e.beginRouteCheck(list)
-	if !due {
+	if due := e.beginRouteCheck(list); !due {
 		e.leaveWrongMember()
 		return
 	}
 
-	current, err := e.Identify(ctx, e.Conn)
+	// All requests carry the same token, so that the last one shows whether it was valid throughout.
+	ctx = e.WithToken(ctx)
+	current, err := e.Identify(ctx)
 	if err != nil && status.Code(err) != codes.DeadlineExceeded && ctx.Err() == nil {
 		e.replaceUselessConnection()
 		return
 	}
 
-	// A real load balancer shows itself in the first small batch. If it picks one of two members at random, it
-	// passes all three once in a million checks.
-	var reached []cluster.Identity
-	for _, connections := range []int{2, balancerConnections, 12} {
-		reached = slices.Compact(append(reached, o.sampleRoute(ctx, e, connections)...))
-		switch {
-		case ctx.Err() != nil:
-			return
-		case len(reached) > 1 && !onlyOtherClusters(reached, current):
-			e.recordMixedRoute(reached, list)
-			return
-		case reached[0] == current && (!balanced || current.Member == 0):
-			return
-		}
+	reached := o.sampleRoute(ctx, e, current)
+	if reached == nil {
+		return
+	}
+	again, _ := e.Identify(ctx) // A failure gives the zero value, and rounds report it.
+	if again != current || ctx.Err() != nil {
+		return // A stall has begun or ended during the check, or the token has expired.
 	}
 
-	target := reached[0]
-	if target != current {
-		owner := advertiser(list, e.URL)
-		nameIsWrong := owner != 0 && current.Member == owner && target.Cluster == current.Cluster
-		cannotLogIn := target.Member == 0 && !hasQuorum
+	if reached.bypasses(current) {
+		target := reached[0]
+		nameIsWrong := isMember(current) && current.Member == cluster.Advertiser(list, e.URL) && target.Cluster == current.Cluster
+		cannotLogIn := !isMember(target) && !hasQuorum
 		if nameIsWrong || cannotLogIn {
 			return // The old connection tells us more than a new one would.
 		}
 
-		again, _ := e.Identify(ctx, e.Conn) // A failure gives the zero value, and rounds report it.
-		if again != current {
-			return // The difference may come from a stall that began or ended during the check.
-		}
 		o.opts.Logger.Info("reconnecting because the endpoint leads to another server now", "cluster", o.opts.Cluster.Name, "endpoint", e.URL)
 		e.Reconnect()
 	}
+	o.recordRoute(e, reached, current)
+}
 
-	switch dedicated := o.isDedicated(e, target); {
-	case len(reached) > 1:
-		e.recordMixedRoute(reached, list)
-	case dedicated, hasQuorum: // Without a quorum, a load balancer may have only one member left.
-		e.recordSteadyRoute(target, dedicated)
+// beginRouteCheck reports whether a check is due.
+func (e *endpoint) beginRouteCheck(list []cluster.ListedMember) (due bool) {
+	accepts, _ := e.AcceptsConnections()
+	connected, rerouted := e.Connected(), e.Rerouted()
+
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	member := cluster.FindMember(list, e.behind.Member.Member)
+	switch {
+	case !connected:
+		due = e.behind.Kind == cluster.SeveralMembers // Its connection may have been closed for being idle.
+	case !cluster.IsTrue(accepts): // The persistent connection could not be replaced.
+	case member.ID == 0, rerouted, e.unidentified:
+		due = true
+	case !member.Advertises(e.URL):
+		due = time.Since(e.routeChecked) >= routeRefresh
 	}
+
+	if due {
+		e.routeChecked = time.Now()
+	}
+	return due
 }
 
 // leaveWrongMember closes a discovered endpoint's connection to another member, even if no new one can be opened.
@@ -115,143 +178,127 @@ func (e *endpoint) replaceUselessConnection() {
 	}
 }
 
-// onlyOtherClusters reports whether new connections have reached members, but none in the cluster of the current one.
-func onlyOtherClusters(reached []cluster.Identity, current cluster.Identity) bool {
-	isMember := func(id cluster.Identity) bool { return id.Member != 0 }
+// routeSample lists who responded on new connections, without adjacent repetitions. A failure is rejectsToken or
+// the zero value.
+type routeSample []cluster.Identity
+
+// bypasses reports whether new connections no longer lead where the persistent one does.
+func (s routeSample) bypasses(current cluster.Identity) bool {
+	if len(s) == 1 {
+		return s[0] != current
+	}
 	inSameCluster := func(id cluster.Identity) bool { return id.Cluster == current.Cluster }
-	return isMember(current) && slices.ContainsFunc(reached, isMember) && !slices.ContainsFunc(reached, inSameCluster)
+	return isMember(current) && slices.ContainsFunc(s, isMember) && !slices.ContainsFunc(s, inSameCluster)
 }
 
-// beginRouteCheck reports whether a check is due, and whether the endpoint counts as a load balancer.
-func (e *endpoint) beginRouteCheck(list []cluster.ListedMember) (due, balanced bool) {
-	accepts, _ := e.AcceptsConnections()
-	connected, rerouted := e.Connected(), e.Rerouted()
+// sampleRoute opens new connections until it is clear where they lead. It returns nil if there is nothing to learn.
+func (o *Observer) sampleRoute(ctx context.Context, e *endpoint, current cluster.Identity) (reached routeSample) {
+	mayEndBalancer := e.destination().Kind == cluster.SeveralMembers && isMember(current)
 
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	balanced = e.balanced || e.balancedPerCall
-	member := cluster.FindMember(list, e.last.Member)
-	switch {
-	case !connected:
-		due = balanced // Its connection may have been closed for being idle.
-	case !cluster.IsTrue(accepts): // The persistent connection could not be replaced.
-	case balanced, rerouted, e.unidentified, member.ID == 0:
-		due = true
-	case !member.Advertises(e.URL):
-		due = time.Since(e.route.checked) >= routeRefresh
-	}
+	// A real load balancer shows itself in the first small batch. If it picks one of two members at random, it
+	// passes all three once in a million checks.
+	for _, connections := range []int{2, balancerConnections, 12} {
+		for range connections {
+			if err := e.AwaitHandshakeTurn(ctx); err != nil {
+				return nil // The context is ending.
+			}
+		}
+		reached = slices.Compact(append(reached, o.membersBehind(ctx, e, connections, nil)...))
 
-	if due {
-		e.route.checked = time.Now()
-	}
-	return due, balanced
-}
-
-// sampleRoute returns who responds on n new connections, within the limit on handshakes.
-func (o *Observer) sampleRoute(ctx context.Context, e *endpoint, n int) []cluster.Identity {
-	for range n {
-		if err := e.AwaitHandshakeTurn(ctx); err != nil {
-			return make([]cluster.Identity, n) // The context is ending.
+		switch {
+		case reached.bypasses(current):
+		case len(reached) > 1:
+			return reached
+		case !mayEndBalancer:
+			return nil
 		}
 	}
-	return o.membersBehind(ctx, e.Conn, n, func(cluster.Identity) bool { return false })
+	return reached
 }
 
-// recordMixedRoute records a check in which the new connections had different results.
-func (e *endpoint) recordMixedRoute(reached []cluster.Identity, list []cluster.ListedMember) {
-	rejected := slices.Contains(reached, rejectsToken)
-	reached = slices.DeleteFunc(reached, func(id cluster.Identity) bool { return id.Member == 0 })
-	severalMembers := slices.ContainsFunc(reached, func(id cluster.Identity) bool {
-		return rejected || id.Cluster == reached[0].Cluster && id.Member != reached[0].Member
-	})
-
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	e.route.streak = 0
-	connectedToOwner := e.last.Member != 0 && e.last.Member == advertiser(list, e.URL)
-	if severalMembers && !connectedToOwner && !e.Advertised {
-		e.confirmBalancer()
-	}
-}
-
-// recordSteadyRoute records a check in which all new connections reached the same member.
-func (e *endpoint) recordSteadyRoute(id cluster.Identity, dedicated bool) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	if id != e.route.member {
-		e.route.member, e.route.streak = id, 0
+// recordRoute logs what a check has found. A discovered endpoint needs no such evidence, because any member but
+// the expected one counts as a failure there.
+func (o *Observer) recordRoute(e *endpoint, reached routeSample, current cluster.Identity) {
+	first := slices.IndexFunc(reached, isMember)
+	if first < 0 || e.Advertised {
+		return
 	}
 
-	unexpected := e.Advertised && id.Member != e.expectedMember
-	otherCluster := e.last.Member != 0 && e.last.Cluster != id.Cluster
-	if id.Member == 0 || unexpected || otherCluster {
-		return // The next round deals with these.
+	s := cluster.Sighting{At: time.Now(), Member: reached[first]}
+	isOther := func(id cluster.Identity) bool {
+		return id == rejectsToken && isMember(current) || id.Cluster == s.Member.Cluster && id != s.Member
 	}
 
-	e.route.streak++
-	if dedicated || e.route.streak >= steadyChecks {
-		e.attributeTo(id)
-		e.identifiedAt = time.Now() // A running round may still have responses from the old connection.
-	}
-}
-
-// isDedicated reports whether the endpoint is evidently meant for that member. Either the member advertises
-// it, or there is a configured endpoint for each voter, and no other one leads to the member. The latter
-// says nothing about a confirmed load balancer, because there may be one on each voter's host.
-func (o *Observer) isDedicated(e *endpoint, id cluster.Identity) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if owner := advertiser(o.list, e.URL); owner != 0 {
-		return owner == id.Member
+	switch {
+	case len(reached) == 1:
+		s.Dedicated = o.hasEndpointForEachVoter() && !o.configuredElsewhere(e, s.Member)
+		if o.hasQuorum { // Without a quorum, a load balancer may have only one member left.
+			s.Checks = 1
+		}
+	case slices.ContainsFunc(reached, isOther):
+		s.Company = cluster.OnOtherConnection
+		if current.Cluster == s.Member.Cluster {
+			s.Member = current
+		}
+	default:
+		return // Failures prove nothing.
 	}
+	o.sight(e, s)
+}
 
-	e.mu.Lock()
-	isBalancer := e.balancerConfirmed || e.balancedPerCall
-	e.mu.Unlock()
-	if isBalancer {
-		return false
-	}
-
+// hasEndpointForEachVoter reports whether there are as many configured endpoints as voters. The caller must hold o.mu.
+func (o *Observer) hasEndpointForEachVoter() bool {
 	voters := 0
 	for _, m := range o.list {
 		if !m.IsLearner {
 			voters++
 		}
 	}
-	configured := len(o.endpoints) - o.countDiscovered()
-	return configured >= voters && !o.configuredElsewhere(e, id)
+	return len(o.endpoints)-o.countDiscovered() >= voters
 }
 
-// configuredElsewhere reports whether a configured endpoint other than e leads to the member. The caller must
-// hold o.mu.
-func (o *Observer) configuredElsewhere(e *endpoint, id cluster.Identity) bool {
-	return slices.ContainsFunc(o.endpoints, func(other *endpoint) bool {
-		return other != e && !other.Advertised && other.lastIdentity() == id
-	})
+// membersBehind opens n simultaneous connections to the endpoint, and returns who responds on each. Once a
+// response is decisive, the other attempts are cancelled. The decisive function may be nil.
+func (o *Observer) membersBehind(ctx context.Context, e *endpoint, n int, decisive func(cluster.Identity) bool) routeSample {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+
+	var wg sync.WaitGroup
+	members := make(routeSample, n)
+	for i := range members {
+		wg.Go(func() {
+			members[i] = o.memberBehind(ctx, e)
+			if decisive != nil && decisive(members[i]) {
+				cancel()
+			}
+		})
+	}
+	wg.Wait()
+	return members
 }
 
-// returnToAdvertiser gives an endpoint back to the one member that advertises it, as soon as that member or
-// nobody responds there. If another member did so before, the likely cause is an outdated DNS record. This cannot
-// wait for checkRoute, because the quorum may be lost by now. The caller must hold o.mu.
-func (o *Observer) returnToAdvertiser(e *endpoint, a cluster.Answer, at time.Time) {
-	last := e.lastIdentity()
-	lastMember := cluster.FindMember(o.peers, last.Member)
-	if lastMember.Advertises(e.URL) {
-		return
+func (o *Observer) memberBehind(ctx context.Context, e *endpoint) cluster.Identity {
+	o.mu.Lock()
+	retired := e.retired
+	o.mu.Unlock()
+	if retired {
+		return cluster.Identity{} // The address may no longer get our token.
 	}
 
-	owner := advertiser(o.peers, e.URL)
-	down := !a.Answered() && a.StatusFailure != nil && a.StatusFailure.Reason.Down()
-	ownerResponded := a.Identity().Member == owner && (a.Read.From.Member == 0 || a.Read.From.Member == owner)
-	if owner == 0 || !down && !ownerResponded {
-		return
+	conn, err := o.dialer.Dial(e.Address)
+	if err != nil {
+		return cluster.Identity{}
 	}
-	duplicate := lastMember.ID != 0 && o.configuredElsewhere(e, last)
+	defer conn.Close()
 
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	onlySuspected := e.balanced && !e.balancerConfirmed && !e.balancedPerCall
-	if (onlySuspected || duplicate) && !at.Before(e.identifiedAt) {
-		e.attributeTo(a.Identity())
+	id, err := conn.Identify(ctx)
+	if err != nil && etcd.LoginRejected(err.Error()) {
+		return rejectsToken
 	}
+	if err != nil {
+		o.opts.Logger.Debug("no member identified on a new connection", "cluster", o.opts.Cluster.Name, "endpoint", conn.URL, "err", err)
+	}
+	return id
 }

@@ -85,10 +85,8 @@ func (e *endpoint) hasStatusBudget(maxTimeout time.Duration) bool {
 // rejection counts as a response. It returns false behind a proxy, where the response could come
 // from another member.
 func (e *endpoint) alive(ctx context.Context) bool {
-	e.mu.Lock()
-	last, behindProxy := e.last.Member, e.balanced || e.balancedPerCall
-	e.mu.Unlock()
-	if behindProxy {
+	behind := e.destination()
+	if behind.Kind == cluster.SeveralMembers {
 		return false
 	}
 
@@ -96,5 +94,5 @@ func (e *endpoint) alive(ctx context.Context) bool {
 	if fail != nil {
 		return fail.Reason == cluster.ReasonDenied || strings.Contains(fail.Text, "not supported for learner")
 	}
-	return last == 0 || list.From == last
+	return behind.Kind == cluster.UnknownDestination || list.From == behind.Member.Member
 }

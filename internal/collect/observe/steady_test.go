@@ -11,6 +11,7 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
@@ -108,9 +109,9 @@ func TestLoadBalancerIsTakenForMemberOnlyWhileItAlwaysLeadsThere(t *testing.T) {
 			targets             []string
 			checks, wantMembers int
 		}{
-			{targets: members, checks: 2 * steadyChecks},
-			{targets: members[:1], checks: steadyChecks - 1},
-			{targets: members[1:2], checks: steadyChecks - 1},
+			{targets: members, checks: 2 * cluster.SteadyChecks},
+			{targets: members[:1], checks: cluster.SteadyChecks - 1},
+			{targets: members[1:2], checks: cluster.SteadyChecks - 1},
 			{targets: members[1:2], checks: 1, wantMembers: 1},
 			{targets: members, checks: len(members)},
 		} {

@@ -180,7 +180,7 @@ func TestPerCallBalancerLeavesMembersUnknown(t *testing.T) {
 		c := newObserver(t, f.Endpoints()[:1], func(o *Options) { o.Cluster.DiscoverMembers = false })
 		etcdtest.Eventually(t, 10*time.Second, "the proxy is recognized", func() bool {
 			judge(t, c)
-			return c.currentEndpoints()[0].isScattered()
+			return c.currentEndpoints()[0].destination().PerCall
 		})
 		for range 10 {
 			expect{
@@ -189,12 +189,6 @@ func TestPerCallBalancerLeavesMembersUnknown(t *testing.T) {
 			}.check(t, "each call balanced", judge(t, c))
 		}
 	})
-}
-
-func (e *endpoint) isScattered() bool {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	return e.balancedPerCall
 }
 
 // TestObserverFollowsRestoredCluster: a cluster is restored from a snapshot under its old
