@@ -64,7 +64,7 @@ func (o *observer) metrics(ctx context.Context) map[cluster.ID]cluster.Digest {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	o.reader.FollowMembers(o.c.Cluster, o.source)
-	o.reader.Refresh(ctx, 0, make(chan struct{}, 8))
+	o.reader.Refresh(ctx, membermetrics.Want{})
 	return o.reader.Digests()
 }
 

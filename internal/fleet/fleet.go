@@ -115,10 +115,9 @@ type Probe struct {
 // use.
 type Fleet struct {
 	opts             Options
-	fetchSlots       chan struct{}           // limits concurrent fetches of members' metrics
-	fetchThrottle    *membermetrics.Throttle // limits those from slow and silent members
-	historyLoadSlots chan struct{}           // limits concurrent history loads from the archive
-	size             fleetSize               // members of all clusters together
+	scheduler        *membermetrics.Scheduler // limits the requests for members' metrics
+	historyLoadSlots chan struct{}            // limits concurrent history loads from the archive
+	size             fleetSize                // members of all clusters together
 	pauses           background.Pauses
 	baseCtx          context.Context // the parent context of all background work
 	cancel           context.CancelFunc
@@ -144,8 +143,8 @@ func New(o Options) *Fleet {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	return &Fleet{
-		opts: o, fetchSlots: make(chan struct{}, maxFetches), historyLoadSlots: make(chan struct{}, maxHistoryLoads),
-		baseCtx: ctx, cancel: cancel, handshakes: etcd.NewHandshakeLimiter(), fetchThrottle: membermetrics.NewThrottle(),
+		opts: o, scheduler: membermetrics.NewScheduler(), historyLoadSlots: make(chan struct{}, maxHistoryLoads),
+		baseCtx: ctx, cancel: cancel, handshakes: etcd.NewHandshakeLimiter(),
 	}
 }
 

@@ -26,7 +26,6 @@ type monitor struct {
 	discovery        *discovery      // nil if the endpoints are configured
 	opts             Options         // the Fleet's options
 	baseCtx          context.Context // for work that may outlive a caller
-	fetchSlots       chan struct{}   // limits concurrent fetches of members' metrics
 	historyLoadSlots chan struct{}   // limits concurrent history loads from the archive
 	size             *fleetSize      // shared by all monitors
 	startOffset      time.Duration   // see fleetSize.nextStartOffset
@@ -97,7 +96,7 @@ func (f *Fleet) newMonitor(cfg config.Cluster, history config.History) (*monitor
 	o := f.opts
 	m := &monitor{
 		name: cfg.Name, cfg: cfg, log: o.Logger.With("cluster", cfg.Name), startOffset: f.size.nextStartOffset(),
-		opts: o, baseCtx: f.baseCtx, fetchSlots: f.fetchSlots, historyLoadSlots: f.historyLoadSlots, size: &f.size, clusterNames: f.Names,
+		opts: o, baseCtx: f.baseCtx, historyLoadSlots: f.historyLoadSlots, size: &f.size, clusterNames: f.Names,
 		store:  store.New(store.Options{Points: history.Points, Changes: history.Changes}),
 		stalls: newStallTracker(), pauses: &f.pauses,
 		quorum: quorumCache{wake: make(chan struct{}, 1)},
@@ -116,8 +115,7 @@ func (f *Fleet) newMonitor(cfg config.Cluster, history config.History) (*monitor
 	}
 	m.observer, m.discovery = observer, newDiscovery(cfg, observer.SetEndpoints, m.publish)
 	m.metrics = membermetrics.New(membermetrics.Options{
-		Cluster: cfg.Name, Logger: o.Logger, DialTimeout: cfg.DialTimeout, Network: cfg.Network,
-		Throttle: f.fetchThrottle,
+		Cluster: cfg.Name, Logger: o.Logger, DialTimeout: cfg.DialTimeout, Network: cfg.Network, Scheduler: f.scheduler,
 	})
 	return m, nil
 }
@@ -152,6 +150,8 @@ func (m *monitor) apply(cfg config.Cluster, s Settings) {
 		}
 	}
 	m.store.Resize(s.History.Points, s.History.Changes)
+	m.metrics.DiscardDigests(!s.Schedule.Digest || cfg.NoMemberMetrics)
+
 	defer m.invalidateView()
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -8,6 +8,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/membermetrics"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
 )
 
@@ -24,9 +25,9 @@ const (
 	// A history point may reuse a round that is at most MetricsInterval/pointAgeDivisor old. This
 	// keeps the points evenly spaced regardless of when scrapes arrive.
 	pointAgeDivisor = 2
-	// maxFetches is how many background requests for members' metrics start at once. That admits at least
-	// 320 a second (see membermetrics/pace.go). A thousand members need up to 200.
-	maxFetches = 8
+	// stragglerDelay is how long after the start of a scheduled fetch the stall check examines the metrics that
+	// have arrived, if others are still missing.
+	stragglerDelay = 250 * time.Millisecond
 	// maxHistoryLoads is the number of clusters that may load their history concurrently. Each load
 	// uses megabytes of memory, and ten queries if the history is in Prometheus.
 	maxHistoryLoads = 2
@@ -130,10 +131,14 @@ func (m *monitor) scheduleDigests(ctx context.Context, wg *sync.WaitGroup, first
 
 // refreshDigests fetches and processes the members' metrics. It returns false if no member has responded yet.
 func (m *monitor) refreshDigests(ctx context.Context, interval time.Duration) bool {
+	stragglers := time.AfterFunc(stragglerDelay, m.triggerStallCheck)
+	defer stragglers.Stop()
+
+	want := membermetrics.Want{MaxAge: m.cadence.reusableAge(time.Now(), interval), Priority: membermetrics.Routine}
 	done := make(chan struct{})
 	m.refs.Go(func() {
 		defer close(done)
-		m.metricsReader().RefreshIdle(ctx, m.cadence.reusableAge(time.Now(), interval), m.fetchSlots)
+		m.metricsReader().Refresh(ctx, want)
 	})
 
 	// Do not wait longer than the interval for a hanging member. The other members' metrics may

@@ -10,6 +10,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/membermetrics"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
@@ -213,7 +214,7 @@ func (m *monitor) findStalls(ctx context.Context, sched Schedule) []cluster.Stal
 	}
 	maps.DeleteFunc(waits, func(_ cluster.ID, list []cluster.Wait) bool { return len(list) == 0 })
 
-	digests := m.stallDigests(ctx, sched, len(waits) > 0)
+	digests := m.digestsAfterWaits(ctx, sched, waits)
 	for id := range waits {
 		if digests[id].At.IsZero() { // Without metrics, only the database size can reveal a defragmentation.
 			m.observeNow(ctx)
@@ -236,16 +237,36 @@ func (m *monitor) findStalls(ctx context.Context, sched Schedule) []cluster.Stal
 	return newStalls
 }
 
-// stallDigests returns the members' digests, or nil if member metrics are disabled. If refresh is
-// true, it fetches them first.
-func (m *monitor) stallDigests(ctx context.Context, sched Schedule, refresh bool) map[cluster.ID]cluster.Digest {
+// digestsAfterWaits returns the members' digests, or nil if member metrics are disabled. It waits for new ones
+// only from members that kept us waiting, unless their metrics were already silent before.
+func (m *monitor) digestsAfterWaits(ctx context.Context, sched Schedule, waits map[cluster.ID][]cluster.Wait) map[cluster.ID]cluster.Digest {
 	if cfg, _ := m.settings(); !sched.Digest || cfg.NoMemberMetrics {
 		return nil
 	}
-	if refresh {
-		m.metricsReader().Refresh(ctx, 0, m.fetchSlots)
+
+	if len(waits) > 0 {
+		// A stall begins after the last probe that was answered, which is at most an interval earlier.
+		began := earliestStart(waits).Add(-sched.MetricsInterval)
+		m.metricsReader().Refresh(ctx, membermetrics.Want{
+			Priority: membermetrics.Urgent, SkipSilentBefore: began, Awaited: slices.Collect(maps.Keys(waits)),
+		})
 	}
 	return m.metrics.Digests()
+}
+
+// followUpDigests returns new digests of the members that have answered the requests from before the follow-up
+// delay, or nil if member metrics are disabled.
+func (m *monitor) followUpDigests(ctx context.Context, sched Schedule) map[cluster.ID]cluster.Digest {
+	if cfg, _ := m.settings(); !sched.Digest || cfg.NoMemberMetrics {
+		return nil
+	}
+
+	cutoff := time.Now().Add(-stallFollowUpDelay / 2)
+	m.metricsReader().Refresh(ctx, membermetrics.Want{Priority: membermetrics.Urgent, SkipSilentBefore: cutoff})
+
+	digests := m.metrics.Digests()
+	maps.DeleteFunc(digests, func(_ cluster.ID, d cluster.Digest) bool { return d.At.Before(cutoff) })
+	return digests
 }
 
 // observeNow runs a new round and returns its verdict.
@@ -268,7 +289,7 @@ func (m *monitor) reportStalls(ctx context.Context, sched Schedule, newStalls []
 	var digests map[cluster.ID]cluster.Digest
 	if background.Sleep(ctx, stallFollowUpDelay) {
 		after = m.observeNow(ctx)
-		digests = m.stallDigests(ctx, sched, true)
+		digests = m.followUpDigests(ctx, sched)
 	}
 
 	events := make([]event, len(newStalls))

@@ -144,6 +144,12 @@ func (w *waitTracker) take(members map[cluster.ID]string) map[cluster.ID][]clust
 	return finished
 }
 
+// earliestStart returns when the first of the waits began.
+func earliestStart(waits map[cluster.ID][]cluster.Wait) time.Time {
+	all := slices.Concat(slices.Collect(maps.Values(waits))...)
+	return slices.MinFunc(all, func(a, b cluster.Wait) int { return a.From.Compare(b.From) }).From
+}
+
 func laterOf(a, b time.Time) time.Time {
 	if b.After(a) {
 		return b

@@ -126,7 +126,7 @@ func (c *Cluster) observe(ctx context.Context) (Facts, error) {
 	}
 
 	c.metrics.FollowMembers(c.opts.Cluster, c.observer)
-	c.metrics.Refresh(ctx, maxMetricsAge, make(chan struct{}, 8))
+	c.metrics.Refresh(ctx, membermetrics.Want{MaxAge: maxMetricsAge})
 	f := Facts{
 		Verdict: round.Verdict, Now: time.Now(), Digests: c.metrics.Digests(),
 		Quotas: c.metrics.Quotas(round.Verdict.Members, c.opts.Cluster.QuotaBytes),

@@ -19,11 +19,10 @@ func BenchmarkInterval(b *testing.B) {
 	status := e.StatusRound(b)
 	self := os.Getpid()
 	idle, floor, digests := e.NewCostMeter(self), e.NewCostMeter(self), e.NewCostMeter(self)
-	slots := make(chan struct{}, 8)
 	for b.Loop() {
 		idle.Measure(b, n, pause, func() {})
 		floor.Measure(b, n, pause, status)
-		digests.Measure(b, n, pause, func() { c.Refresh(b.Context(), 0, slots) })
+		digests.Measure(b, n, pause, func() { c.Refresh(b.Context(), Want{}) })
 	}
 	got := c.Members()
 	if len(got) != 3 {

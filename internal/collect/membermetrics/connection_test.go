@@ -33,7 +33,7 @@ func over(t *testing.T, url string, member cluster.ID, files config.TLS) (m Metr
 		own = d.TLSConfig(url)
 	}
 	r.Follow([]Target{{URL: url, Member: member, TLS: own, Conn: conn}}, nil)
-	r.Refresh(t.Context(), 0, make(chan struct{}, 1))
+	r.Refresh(t.Context(), Want{})
 	return r.Members()[0], !r.sources[targetKey{url, member}].separateConn
 }
 

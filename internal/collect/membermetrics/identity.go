@@ -49,11 +49,8 @@ func (s *source) dropConnection() {
 func (r *Reader) Expire() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for id, q := range r.quotas {
-		r.quotas[id] = quota{bytes: q.bytes}
-	}
 	for _, s := range r.sources {
-		s.expired, s.separateConn = true, false
+		s.expired, s.separateConn, s.quotaChecked = true, false, time.Time{}
 	}
 }
 
@@ -81,54 +78,24 @@ func (r *Reader) accept(s *source, e exposition, at time.Time) error {
 		return errOtherMember
 	}
 
-	q := r.quotas[s.member]
-	if s.member == 0 || at.Before(q.read) {
-		return nil
+	s.quotaChecked = at
+	if s.member != 0 && e.quota.OK {
+		r.quotas[s.member] = e.quota
 	}
-	q.read = at
-	if e.quota.OK {
-		q.bytes = e.quota
-	}
-	r.quotas[s.member] = q
 	return nil
 }
 
-// fetchIdentityAndQuota reads the metrics only for the quota and the identity of the member. It does not store a
-// digest, because digests may be disabled; that is left to Refresh and Open.
-func (r *Reader) fetchIdentityAndQuota(ctx context.Context, s *source) {
-	at := time.Now()
-	e, err := r.fetch(ctx, s)
-	if err == nil {
-		r.mu.Lock()
-		err = r.accept(s, e, at)
-		r.mu.Unlock()
-	}
-	log := r.opts.Logger.With("cluster", r.opts.Cluster, "endpoint", s.url)
-	switch {
-	case err != nil:
-		log.Debug("cannot read the member's metrics", "err", err)
-	case !e.quota.OK:
-		log.Debug("the member's metrics have no valid quota")
-	}
-}
-
-// identify reads the metrics in the background to find out which member they belong to. Concurrent
-// callers share one request. Each channel receives a value when it is done, and must be buffered.
-// The caller holds mu.
-func (r *Reader) identify(s *source, ended chan<- struct{}) {
-	s.waiting = append(s.waiting, ended)
-	if len(s.waiting) > 1 {
-		return
-	}
-	r.background.Go(func() {
-		r.fetchIdentityAndQuota(r.ctx, s)
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		for _, w := range s.waiting {
-			w <- struct{}{}
+// identify has the sources of unknown members read, sharing any request in progress. The channel receives a
+// value as each is done. The caller holds mu.
+func (r *Reader) identify(except *source) (asked int, ended chan struct{}) {
+	ended = make(chan struct{}, len(r.sources))
+	for _, s := range r.sources {
+		if s != except && r.unidentified(s) {
+			r.ask(r.ctx, s, Want{MaxAge: r.opts.Timeout}, func() { ended <- struct{}{} })
+			asked++
 		}
-		s.waiting = nil
-	})
+	}
+	return asked, ended
 }
 
 // lookElsewhere records that a source has failed, and identifies the unknown ones in the background. An
@@ -137,12 +104,7 @@ func (r *Reader) lookElsewhere(broken *source) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	broken.failed = time.Now()
-
-	for _, s := range r.sources {
-		if s != broken && !r.closed && r.unidentified(s) {
-			r.identify(s, make(chan struct{}, 1))
-		}
-	}
+	r.identify(broken)
 }
 
 // sourceOf returns the source of the member's metrics. If it is not known, it first identifies all
@@ -159,13 +121,11 @@ func (r *Reader) sourceOf(ctx context.Context, member cluster.ID) (*source, erro
 
 	r.mu.Lock()
 	s := find()
-	asked, ended := 0, make(chan struct{}, len(r.sources))
-	for _, candidate := range r.sources {
-		if s == nil && !r.closed && r.unidentified(candidate) {
-			r.identify(candidate, ended)
-			asked++
-		}
+	if s != nil {
+		r.mu.Unlock()
+		return s, nil
 	}
+	asked, ended := r.identify(nil)
 	r.mu.Unlock()
 
 	for s == nil && asked > 0 {

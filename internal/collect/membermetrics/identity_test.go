@@ -70,7 +70,7 @@ func TestOpenFollowsMetricsToAnotherPort(t *testing.T) {
 			oldPort.Store(0)
 			newPort.Store(1)
 			if digests {
-				r.Refresh(t.Context(), 0, make(chan struct{}, 1))
+				r.Refresh(t.Context(), Want{})
 			} else {
 				_ = readToEnd(t.Context(), r, 1) // Only this failure shows that something has changed.
 			}

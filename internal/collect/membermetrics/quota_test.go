@@ -54,7 +54,7 @@ func TestQuotaIsReadFromMetricsOnOldReleases(t *testing.T) {
 }
 
 // Metrics that were read for a digest or for another caller are not read again for
-// the quota. Those read for the quota do not store a digest.
+// the quota. Those read for the quota store no digest if digests are discarded.
 func TestDigestAndQuotaShareOneRequest(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		var requests atomic.Int32
@@ -65,7 +65,7 @@ func TestDigestAndQuotaShareOneRequest(t *testing.T) {
 		const member cluster.ID = 0x8e9e05c52164694d
 		missing := map[cluster.ID]bool{member: true}
 		for name, read := range map[string]func(*Reader){
-			"digest": func(r *Reader) { r.Refresh(t.Context(), 0, make(chan struct{}, 1)) },
+			"digest": func(r *Reader) { r.Refresh(t.Context(), Want{}) },
 			"another caller": func(r *Reader) {
 				body, err := r.Open(t.Context(), member)
 				etcdtest.OK(t, err)
@@ -78,6 +78,7 @@ func TestDigestAndQuotaShareOneRequest(t *testing.T) {
 			r := New(Options{Network: simulated.Network(t)})
 			defer r.Close()
 			r.Follow([]Target{{URL: base, Member: member}}, nil)
+			r.DiscardDigests(name != "digest")
 			requests.Store(0)
 			read(r)
 			r.background.Wait()

@@ -36,7 +36,7 @@ func TestDigestsAreReadFromRealMembers(t *testing.T) {
 		c := monitor(t, e.Endpoints(), alter)
 		c.observe(t)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-		c.Refresh(ctx, time.Second, make(chan struct{}, 8))
+		c.Refresh(ctx, Want{MaxAge: time.Second})
 		cancel()
 		seen := map[cluster.ID]bool{}
 		for _, d := range c.Members() {
@@ -72,7 +72,7 @@ func TestOneWorkingMetricsURLPerHostIsEnough(t *testing.T) {
 				targets = append(targets, Target{URL: u})
 			}
 			r.Follow(targets, nil)
-			r.Refresh(t.Context(), 0, make(chan struct{}, 2))
+			r.Refresh(t.Context(), Want{})
 			if got := r.Members(); len(got) != 1 || got[0].Member != tt.member || (got[0].Failure == nil) != (tt.member != 0) {
 				t.Errorf("%d URLs: %+v", len(tt.urls), got)
 			}
@@ -92,7 +92,7 @@ func TestDigestFollowsReplacedMember(t *testing.T) {
 		c := monitor(t, f.Endpoints()[:1], func(c *config.Cluster) { c.MetricsURLs = []string{base} })
 		refreshed := func() Metrics {
 			c.observe(t)
-			c.Refresh(t.Context(), 0, make(chan struct{}, 1))
+			c.Refresh(t.Context(), Want{})
 			return c.Members()[0]
 		}
 		serves.Store("a001")
@@ -119,12 +119,14 @@ func TestMemberWithTwoMetricsURLsHasOneDigest(t *testing.T) {
 		base := fake.StartHTTP2Server(t, func(w http.ResponseWriter, _ *http.Request) {
 			_, _ = fmt.Fprintf(w, "%setcd_server_slow_apply_total %d\n", example, reads.Add(1))
 		})
-		f := fake.New(t, 1)
-		c := monitor(t, f.Endpoints(), func(c *config.Cluster) {
-			c.MetricsURLs = []string{base, strings.Replace(base, "127.0.0.1", "localhost", 1)}
-		})
-		c.observe(t)
-		c.Refresh(t.Context(), 0, make(chan struct{}, 1))
+		c := New(Options{Network: simulated.Network(t)})
+		defer c.Close()
+		targets := []Target{{URL: base}, {URL: strings.Replace(base, "127.0.0.1", "localhost", 1)}}
+		for i := range targets {
+			c.Follow(targets[:i+1], nil)
+			c.Refresh(t.Context(), Want{MaxAge: time.Minute})
+		}
+
 		for range 20 { // the order of a map is random
 			if m := c.Members(); len(m) != 1 || valueOf(m[0].Digest, "slow_applies_total") != 2 {
 				t.Fatalf("%d digests, the first with %v slow applies, want one with 2", len(m), valueOf(m[0].Digest, "slow_applies_total"))
@@ -207,7 +209,7 @@ func readLate(t *testing.T, c *monitored, member cluster.ID) {
 	t.Helper()
 	late, err := c.Open(t.Context(), member)
 	etcdtest.OK(t, err)
-	c.Refresh(t.Context(), 0, make(chan struct{}, 8))
+	c.Refresh(t.Context(), Want{})
 	newer := digestOf(c, member).Digest.At
 	_, err = io.Copy(io.Discard, late)
 	etcdtest.OK(t, err)
@@ -277,7 +279,7 @@ func TestRenewedMetricsCertificateIsDetected(t *testing.T) {
 				return got.Endpoint == s.URL && got.Kind == "server" && got.NotAfter.Equal(at)
 			})
 		}
-		c.Refresh(t.Context(), 0, make(chan struct{}, 1))
+		c.Refresh(t.Context(), Want{})
 		if !ends(soon) {
 			t.Fatalf("the first certificate is missing: %+v", c.client.Certificates())
 		}
@@ -285,7 +287,7 @@ func TestRenewedMetricsCertificateIsDetected(t *testing.T) {
 		renew(later)
 		c.client.RefreshCertificates()
 		etcdtest.Eventually(t, 5*time.Second, "the renewed certificate is shown", func() bool {
-			c.Refresh(t.Context(), 0, make(chan struct{}, 1))
+			c.Refresh(t.Context(), Want{})
 			return ends(later)
 		})
 	})

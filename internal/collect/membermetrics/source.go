@@ -40,7 +40,10 @@ type source struct {
 	url       string
 	client    func() *http.Client // made on first use: with TLS, conn is usually enough
 	anonymous bool                // only the metrics themselves identify the member
-	scheduled atomic.Bool         // RefreshIdle is reading it
+	scheduled atomic.Bool         // a routine request is queued or in progress
+
+	turn         chan struct{} // held during a request; guards the next line
+	began, ended time.Time     // of the latest request
 
 	// The Reader's mu guards what follows.
 	member       cluster.ID // 0 while it is unknown
@@ -48,19 +51,20 @@ type source struct {
 	rival        cluster.ID // the member whose metrics were read last
 	rivalReads   int        // how often in a row they were read instead of those of member
 	control      etcd.Control
-	conn         *etcd.Conn        // see Target
-	separateConn bool              // the metrics are not served over conn
-	latest       Metrics           // zero before the first attempt to read a digest
-	wanted       time.Time         // when the digest in latest was asked for, which is before its request had a slot
-	read         time.Time         // when the digest in latest was read to its end
-	failed       time.Time         // when a request last failed
-	pace         pace              // of the latest refresh
-	waiting      []chan<- struct{} // callers of identify that wait for the request in progress
+	conn         *etcd.Conn // see Target
+	separateConn bool       // the metrics are not served over conn
+	latest       Metrics    // zero before the first attempt to read a digest
+	wanted       time.Time  // when the digest in latest was asked for, which is before its request had a slot
+	read         time.Time  // when the digest in latest was read to its end
+	failed       time.Time  // when a request last failed
+	quotaChecked time.Time  // when the metrics were last read, or asked for because of the quota
+	unanswered   time.Time  // when the first request after the latest digest began; zero if none has
+	pace         pace
 }
 
 // newSource creates the source of a target.
 func (r *Reader) newSource(t Target) *source {
-	s := &source{url: t.URL, member: t.Member, anonymous: t.Member == 0}
+	s := &source{url: t.URL, member: t.Member, anonymous: t.Member == 0, turn: make(chan struct{}, 1)}
 	s.client = sync.OnceValue(func() *http.Client { return r.newClient(s, t.TLS) })
 	return s
 }

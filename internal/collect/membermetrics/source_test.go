@@ -54,7 +54,7 @@ func TestRefreshReportsFailureReasons(t *testing.T) {
 			r := New(Options{Network: simulated.Network(t)})
 			r.Follow([]Target{test.target}, nil)
 			began := time.Now()
-			r.Refresh(t.Context(), 0, make(chan struct{}, 1))
+			r.Refresh(t.Context(), Want{})
 			if took := time.Since(began); (took == 5*time.Second) != (test.want == cluster.ReasonTimeout) {
 				t.Errorf("%s: it took %v, and the timeout is 5s", test.name, took)
 			}
@@ -109,7 +109,7 @@ func TestCloseCancelsRunningRequests(t *testing.T) {
 			t.Error("a closed Reader opens metrics")
 		}
 		r.RefreshQuotas(context.Background(), map[cluster.ID]bool{1: true})
-		r.Refresh(context.Background(), 0, make(chan struct{}, 1))
+		r.Refresh(context.Background(), Want{})
 		if got := r.Members(); len(got) != 0 {
 			t.Errorf("a closed Reader returns %+v", got)
 		}

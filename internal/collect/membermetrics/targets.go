@@ -44,13 +44,3 @@ func (r *Reader) FollowMembers(c config.Cluster, o *observe.Observer) {
 	defer r.following.Unlock()
 	r.Follow(Targets(c, o.Members(), o.Dialer()), o.MemberIDs())
 }
-
-// QuotaMissing reports for each member whether its Status lacks the space quota. The result
-// is meant for RefreshQuotas.
-func QuotaMissing(from []observe.MemberEndpoint) map[cluster.ID]bool {
-	missing := make(map[cluster.ID]bool, len(from))
-	for _, e := range from {
-		missing[e.Member] = e.QuotaMissing
-	}
-	return missing
-}
