@@ -173,8 +173,13 @@ func (c stallScene) otherClusters(t *testing.T, clock sceneClock) (clusters []co
 func metricsServer(t *testing.T, member *fake.Server, text func(context.Context) string) string {
 	t.Helper()
 	return simulated.WebServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		io.WriteString(w, strings.Replace(text(r.Context()), `server_id="0"`, fmt.Sprintf(`server_id="%x"`, member.ID), 1))
+		io.WriteString(w, metricsOf(member, text(r.Context())))
 	}))
+}
+
+// metricsOf puts the member's ID into the metrics of a fake.Activity.
+func metricsOf(member *fake.Server, text string) string {
+	return strings.Replace(text, `server_id="0"`, fmt.Sprintf(`server_id="%x"`, member.ID), 1)
 }
 
 type sceneClock struct{ start time.Time }

@@ -60,7 +60,7 @@ func failureOf(err error, after time.Duration) *cluster.Failure {
 		f.Reason = rejected.reason
 	case errors.Is(err, errTooLong):
 		f.Reason = cluster.ReasonTooLarge
-	case errors.Is(err, errOtherMember):
+	case errors.Is(err, errOtherMember), errors.Is(err, errSeveralMembers):
 		f.Reason = cluster.ReasonWrongMember
 	case errors.Is(err, http.ErrSchemeMismatch):
 		f.Reason = cluster.ReasonTLS

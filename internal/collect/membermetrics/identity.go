@@ -9,31 +9,62 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
-// takeoverReads is how often in a row a metrics URL must serve another member before it counts as that
-// member's. A load balancer seldom does that, and a corrected DNS record always does.
-const takeoverReads = 5
+// member returns the member whose metrics the source serves, or 0 unless there is exactly one. The caller holds
+// the Reader's mu.
+func (s *source) member() cluster.ID { return s.behind.Member.Member }
 
-// unidentified reports whether it is unknown which member's metrics the source serves. This can
-// happen again later: the member behind a metrics URL may be replaced, so once it has left the
-// member list, the metrics themselves decide. The caller holds mu.
-func (r *Reader) unidentified(s *source) bool {
-	return s.anonymous && (s.member == 0 || s.expired || r.unlisted(s.member) || s.rivalReads >= takeoverReads)
+// locate decides who is behind an anonymous source. The observer has done so for the others. The caller holds mu.
+func (r *Reader) locate(s *source) {
+	if !s.anonymous {
+		return
+	}
+
+	before := s.member()
+	s.behind = cluster.WhoIsBehind(s.sightings, cluster.Listing{At: time.Now(), Members: r.members})
+	if id := s.member(); id != 0 && id != before {
+		r.opts.Logger.Info("found member metrics endpoint", "cluster", r.opts.Cluster, "endpoint", s.url, "member_id", id)
+	}
 }
 
-// unlisted reports whether the member list is known, and lacks the member. The caller holds mu.
-func (r *Reader) unlisted(member cluster.ID) bool {
-	return len(r.members) > 0 && !slices.Contains(r.members, member)
+// accept takes note of the member and the quota in metrics that were requested at the given time. It returns an
+// error unless they are those of the one member behind the source. The caller holds mu.
+func (r *Reader) accept(s *source, e exposition, at time.Time) error {
+	// Metrics do not name their cluster, so only the member list tells a stranger from a member.
+	isMember := len(r.members) == 0 || slices.Contains(r.members, e.member)
+	if s.anonymous && isMember {
+		// Each read is a check, because a URL that counts as a load balancer gets a new connection every time.
+		s.sightings = s.sightings.Add(cluster.Sighting{At: at, Member: cluster.Identity{Member: e.member}, Checks: 1})
+		r.locate(s)
+	}
+
+	switch {
+	case s.behind.Kind == cluster.SeveralMembers:
+		return errSeveralMembers
+	case e.member != 0 && e.member != s.member():
+		return errOtherMember
+	case s.behind.Kind == cluster.UnknownDestination:
+		return nil // The metrics name no member.
+	}
+
+	if r.servedElsewhere(s) {
+		s.dropConnection()
+	}
+	s.quotaChecked = at
+	if e.quota.OK {
+		r.quotas[s.member()] = e.quota
+	}
+	return nil
 }
 
-// misdirected reports whether a source that serves this member's metrics may be connected to the wrong server.
-// The caller holds mu.
-func (r *Reader) misdirected(s *source, served cluster.ID) bool {
+// servedElsewhere reports whether another source serves the same member, so that this one may be connected to
+// the wrong server. The caller holds mu.
+func (r *Reader) servedElsewhere(s *source) bool {
 	for _, other := range r.sources {
-		if other != s && other.member == served && other.latest.Failure == nil {
+		if other != s && other.member() == s.member() && other.latest.Failure == nil {
 			return true
 		}
 	}
-	return served != s.member || r.unlisted(served)
+	return false
 }
 
 // dropConnection makes the next request resolve the source's name again. Only TLS connections are kept open.
@@ -50,39 +81,8 @@ func (r *Reader) Expire() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, s := range r.sources {
-		s.expired, s.separateConn, s.quotaChecked = true, false, time.Time{}
+		s.separateConn, s.quotaChecked = false, time.Time{}
 	}
-}
-
-// accept stores the identity of the member and its quota. It returns an error if the metrics belong
-// to a different member than expected, because of a load balancer or a configuration error. The
-// caller holds mu.
-func (r *Reader) accept(s *source, e exposition, at time.Time) error {
-	if e.member != s.rival {
-		s.rival, s.rivalReads = e.member, 0
-	}
-	if e.member != s.member {
-		s.rivalReads++
-	}
-
-	if e.member != 0 && e.member != s.member && r.unidentified(s) {
-		s.member, s.rivalReads = e.member, 0
-		r.opts.Logger.Info("found member metrics endpoint", "cluster", r.opts.Cluster, "endpoint", s.url, "member_id", e.member)
-	}
-	s.expired = false
-
-	if e.member != 0 && r.misdirected(s, e.member) {
-		s.dropConnection()
-	}
-	if e.member != 0 && e.member != s.member {
-		return errOtherMember
-	}
-
-	s.quotaChecked = at
-	if s.member != 0 && e.quota.OK {
-		r.quotas[s.member] = e.quota
-	}
-	return nil
 }
 
 // identify has the sources of unknown members read, sharing any request in progress. The channel receives a
@@ -90,7 +90,7 @@ func (r *Reader) accept(s *source, e exposition, at time.Time) error {
 func (r *Reader) identify(except *source) (asked int, ended chan struct{}) {
 	ended = make(chan struct{}, len(r.sources))
 	for _, s := range r.sources {
-		if s != except && r.unidentified(s) {
+		if s != except && s.member() == 0 {
 			r.ask(r.ctx, s, Want{MaxAge: r.opts.Timeout}, func() { ended <- struct{}{} })
 			asked++
 		}
@@ -112,7 +112,7 @@ func (r *Reader) lookElsewhere(broken *source) {
 func (r *Reader) sourceOf(ctx context.Context, member cluster.ID) (*source, error) {
 	find := func() (best *source) {
 		for _, s := range r.sources {
-			if s.member == member && (best == nil || s.failed.Before(best.failed)) {
+			if s.member() == member && (best == nil || s.failed.Before(best.failed)) {
 				best = s
 			}
 		}

@@ -16,23 +16,47 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
-func TestMetricsURLRejectsOtherMemberUntilExpiry(t *testing.T) {
-	const url = "http://127.0.0.1:1" // Nothing is dialled.
-	r := New(Options{})
-	defer r.Close()
-	r.Follow([]Target{{URL: url}}, []cluster.ID{1, 2})
-	serve := func(member cluster.ID, want error) {
-		t.Helper()
-		if err := r.accept(r.sources[targetKey{url: url}], exposition{member: member}, time.Now()); !errors.Is(err, want) {
-			t.Errorf("member %s: got %v, want %v", member, err, want)
-		}
-	}
+func TestMetricsURLCountsAsTheMemberBehindIt(t *testing.T) {
+	const fails, stranger = 0, 9
+	for name, c := range map[string]struct {
+		serves  []uint64
+		member  cluster.ID
+		failure string // part of its text
+	}{
+		"nobody has answered":        {serves: []uint64{fails}, failure: "404"},
+		"one member":                 {serves: []uint64{1, 1}, member: 1},
+		"failures keep the member":   {serves: append([]uint64{1}, make([]uint64, 20)...), member: 1, failure: "404"},
+		"a stranger":                 {serves: []uint64{stranger}, failure: "a different member"},
+		"a stranger after a member":  {serves: []uint64{1, stranger}, member: 1, failure: "a different member"},
+		"a load balancer":            {serves: []uint64{1, 2, 1}, failure: "several members"},
+		"a failing load balancer":    {serves: []uint64{1, 2, fails}, failure: "404"},
+		"four reads of a new member": {serves: []uint64{1, 2, 2, 2, 2}, failure: "several members"},
+		"five reads of a new member": {serves: []uint64{1, 2, 2, 2, 2, 2}, member: 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulated.Run(t, func(t *testing.T) {
+				var port atomic.Uint64
+				r := New(Options{Network: simulated.Network(t)})
+				defer r.Close()
+				r.Follow([]Target{metricsPort(t, &port)}, []cluster.ID{1, 2})
+				for _, member := range c.serves {
+					port.Store(member)
+					r.Refresh(t.Context(), Want{})
+				}
 
-	serve(1, nil)
-	serve(2, errOtherMember)
-	r.Expire()
-	serve(2, nil)
-	serve(1, errOtherMember)
+				got, failure := r.Members()[0], ""
+				if got.Failure != nil {
+					failure = got.Failure.Text
+				}
+				if got.Member != c.member || !strings.Contains(failure, c.failure) || (failure == "") != (c.failure == "") {
+					t.Errorf("member %s with the failure %q, want %s with %q", got.Member, failure, c.member, c.failure)
+				}
+				if got.Digest.At.IsZero() != (c.member == 0) {
+					t.Errorf("member %s has a digest from %v", got.Member, got.Digest.At)
+				}
+			})
+		})
+	}
 }
 
 // metricsPort serves the metrics of the given member, or nothing while that is 0.
@@ -93,8 +117,10 @@ func TestOpenRejectsMetricsOfAnotherMember(t *testing.T) {
 		etcdtest.OK(t, readToEnd(t.Context(), r, 1))
 
 		port.Store(2)
-		if err := readToEnd(t.Context(), r, 1); !errors.Is(err, errOtherMember) {
-			t.Errorf("got %v, want %v", err, errOtherMember)
+		for _, want := range []error{errSeveralMembers, errNoSource} {
+			if err := readToEnd(t.Context(), r, 1); !errors.Is(err, want) {
+				t.Errorf("got %v, want %v", err, want)
+			}
 		}
 	})
 }

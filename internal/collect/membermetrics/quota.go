@@ -36,9 +36,9 @@ func (r *Reader) RefreshQuotas(ctx context.Context, missing map[cluster.ID]bool)
 	defer r.mu.Unlock()
 	for _, s := range r.sources {
 		switch {
-		case r.unidentified(s):
+		case s.member() == 0:
 			r.ask(r.ctx, s, Want{Priority: Routine}, func() {})
-		case missing[s.member] && time.Since(s.quotaChecked) >= quotaRefresh:
+		case missing[s.member()] && time.Since(s.quotaChecked) >= quotaRefresh:
 			s.quotaChecked = time.Now()
 			r.ask(ctx, s, Want{Priority: Routine}, func() {})
 		}

@@ -32,7 +32,7 @@ type Options struct {
 
 // Metrics holds the latest metrics of one target.
 type Metrics struct {
-	Member  cluster.ID // 0 while the member behind the URL is unknown
+	Member  cluster.ID // 0 unless exactly one member is known to be behind the URL
 	URL     string
 	Digest  cluster.Digest   // the latest one, regardless of its age; At is zero if there is none
 	Failure *cluster.Failure // of the last attempt; nil if it succeeded
@@ -89,6 +89,7 @@ func (r *Reader) Follow(targets []Target, members []cluster.ID) {
 		targets = nil
 	}
 
+	r.members = members
 	next := make(map[targetKey]*source, len(targets))
 	present := map[cluster.ID]bool{}
 	for _, t := range targets {
@@ -98,8 +99,9 @@ func (r *Reader) Follow(targets []Target, members []cluster.ID) {
 			s = r.newSource(t)
 		}
 		s.control, s.conn = t.Control, t.Conn
+		r.locate(s)
 		next[p] = s
-		present[s.member] = true
+		present[s.member()] = true
 	}
 
 	for p, s := range r.sources {
@@ -108,7 +110,7 @@ func (r *Reader) Follow(targets []Target, members []cluster.ID) {
 		}
 	}
 
-	r.sources, r.members = next, members
+	r.sources = next
 	maps.DeleteFunc(r.quotas, func(id cluster.ID, _ cluster.Opt[float64]) bool { return !present[id] && !slices.Contains(members, id) })
 }
 
@@ -122,12 +124,13 @@ func (r *Reader) Members() []Metrics {
 	out := make([]Metrics, 0, len(r.sources))
 	works := map[string]bool{} // by host
 	for _, s := range r.sources {
-		if s.anonymous && s.member != 0 {
+		if s.anonymous && s.member() != 0 {
 			works[hostOf(s.url)] = true
 		}
 	}
 	for _, s := range r.sources {
-		if s.latest.URL != "" && (s.member != 0 || !works[hostOf(s.url)]) {
+		unused := s.behind.Kind == cluster.UnknownDestination && works[hostOf(s.url)]
+		if s.latest.URL != "" && !unused {
 			out = append(out, s.latest)
 		}
 	}
@@ -137,15 +140,15 @@ func (r *Reader) Members() []Metrics {
 	return slices.CompactFunc(out, func(a, b Metrics) bool { return a.Member != 0 && a.Member == b.Member })
 }
 
-// Strays returns the targets that have never worked, so that their member is unknown. Unlike
-// Members, it leaves none out. complete is false until a digest was requested from each target.
+// Strays returns the failing targets that count as no member's. Unlike Members, it leaves none out.
+// complete is false until a digest was requested from each target.
 func (r *Reader) Strays() (strays []Metrics, complete bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	complete = len(r.sources) > 0
 	for _, s := range r.sources {
 		complete = complete && s.latest.URL != ""
-		if s.member == 0 && s.latest.Failure != nil {
+		if s.member() == 0 && s.latest.Failure != nil {
 			strays = append(strays, s.latest)
 		}
 	}
@@ -177,16 +180,11 @@ func (r *Reader) DiscardDigests(discard bool) {
 // with one from Open, it is unknown which result is older, so the second one is dropped: a counter that goes
 // backwards would look like a restart. The caller holds mu.
 func (r *Reader) storeDigest(s *source, e exposition, wanted, at time.Time, err error) {
-	if err != nil && s.anonymous && r.unlisted(s.member) {
-		s.member = 0 // Nobody reports the failures of a former member.
-	}
-
-	now := Metrics{Member: s.member, URL: s.url}
+	now := Metrics{Member: s.member(), URL: s.url}
 	if err != nil {
-		s.dropConnection()
 		s.failed = time.Now()
 		now.Failure = failureOf(err, time.Since(at))
-		if s.latest.Member == s.member {
+		if s.latest.Member == s.member() {
 			now.Digest = s.latest.Digest
 		}
 		s.latest = now
@@ -225,7 +223,11 @@ func (r *Reader) Open(ctx context.Context, member cluster.ID) (io.ReadCloser, er
 		defer r.mu.Unlock()
 		err := r.accept(s, e, at)
 		r.storeDigest(s, e, at, at, err)
-		if e.member != 0 && e.member != member {
+		if err != nil {
+			s.dropConnection()
+			return err
+		}
+		if s.member() != member {
 			return errOtherMember
 		}
 		return nil

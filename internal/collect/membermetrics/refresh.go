@@ -33,7 +33,7 @@ func (r *Reader) Refresh(ctx context.Context, w Want) {
 		isSilent := !s.unanswered.IsZero() && s.unanswered.Before(w.SkipSilentBefore)
 		switch {
 		case fresh, isSilent:
-		case w.Awaited == nil, slices.Contains(w.Awaited, s.member):
+		case w.Awaited == nil, slices.Contains(w.Awaited, s.member()):
 			awaited.Add(1)
 			r.ask(ctx, s, w, awaited.Done)
 		default:
@@ -95,6 +95,9 @@ func (r *Reader) read(ctx context.Context, s *source, wanted time.Time, maxAge t
 	s.pace = paceOf(s.ended.Sub(began), err)
 	if err == nil {
 		err = r.accept(s, e, began)
+	}
+	if err != nil {
+		s.dropConnection()
 	}
 
 	if !r.discardDigests {

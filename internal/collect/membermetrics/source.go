@@ -30,9 +30,10 @@ const (
 )
 
 var (
-	errTooLong     = fmt.Errorf("the metrics response is larger than %d bytes", maxExposition)
-	errNoSource    = errors.New("the member's metrics URL is unknown")
-	errOtherMember = errors.New("the URL serves the metrics of a different member")
+	errTooLong        = fmt.Errorf("the metrics response is larger than %d bytes", maxExposition)
+	errNoSource       = errors.New("the member's metrics URL is unknown")
+	errOtherMember    = errors.New("the URL serves the metrics of a different member")
+	errSeveralMembers = errors.New("the URL serves the metrics of several members, as a load balancer does")
 )
 
 // source is a target with its connections and its latest metrics.
@@ -46,10 +47,8 @@ type source struct {
 	began, ended time.Time     // of the latest request
 
 	// The Reader's mu guards what follows.
-	member       cluster.ID // 0 while it is unknown
-	expired      bool       // another member may be behind the URL now
-	rival        cluster.ID // the member whose metrics were read last
-	rivalReads   int        // how often in a row they were read instead of those of member
+	sightings    cluster.Sightings // empty unless anonymous
+	behind       cluster.Destination
 	control      etcd.Control
 	conn         *etcd.Conn // see Target
 	separateConn bool       // the metrics are not served over conn
@@ -64,7 +63,10 @@ type source struct {
 
 // newSource creates the source of a target.
 func (r *Reader) newSource(t Target) *source {
-	s := &source{url: t.URL, member: t.Member, anonymous: t.Member == 0, turn: make(chan struct{}, 1)}
+	s := &source{url: t.URL, anonymous: t.Member == 0, turn: make(chan struct{}, 1)}
+	if !s.anonymous {
+		s.behind = cluster.Destination{Kind: cluster.OneMember, Member: cluster.Identity{Member: t.Member}}
+	}
 	s.client = sync.OnceValue(func() *http.Client { return r.newClient(s, t.TLS) })
 	return s
 }
