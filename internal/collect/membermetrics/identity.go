@@ -1,7 +1,6 @@
 package membermetrics
 
 import (
-	"context"
 	"slices"
 	"time"
 
@@ -83,65 +82,4 @@ func (r *Reader) Expire() {
 	for _, s := range r.sources {
 		s.separateConn, s.quotaChecked = false, time.Time{}
 	}
-}
-
-// identify has the sources of unknown members read, sharing any request in progress. The channel receives a
-// value as each is done. The caller holds mu.
-func (r *Reader) identify(except *source) (asked int, ended chan struct{}) {
-	ended = make(chan struct{}, len(r.sources))
-	for _, s := range r.sources {
-		if s != except && s.member() == 0 {
-			r.ask(r.ctx, s, Want{MaxAge: r.opts.Timeout}, func() { ended <- struct{}{} })
-			asked++
-		}
-	}
-	return asked, ended
-}
-
-// lookElsewhere records that a source has failed, and identifies the unknown ones in the background. An
-// upgrade may have moved the metrics to another of the configured ports.
-func (r *Reader) lookElsewhere(broken *source) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	broken.failed = time.Now()
-	r.identify(broken)
-}
-
-// sourceOf returns the source of the member's metrics. If it is not known, it first identifies all
-// sources whose member is unknown. Of several, it chooses the one that has gone longest without a failure.
-func (r *Reader) sourceOf(ctx context.Context, member cluster.ID) (*source, error) {
-	find := func() (best *source) {
-		for _, s := range r.sources {
-			if s.member() == member && (best == nil || s.failed.Before(best.failed)) {
-				best = s
-			}
-		}
-		return best
-	}
-
-	r.mu.Lock()
-	s := find()
-	if s != nil {
-		r.mu.Unlock()
-		return s, nil
-	}
-	asked, ended := r.identify(nil)
-	r.mu.Unlock()
-
-	for s == nil && asked > 0 {
-		select {
-		case <-ended:
-			asked--
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		}
-		r.mu.Lock()
-		s = find()
-		r.mu.Unlock()
-	}
-
-	if s == nil {
-		return nil, errNoSource
-	}
-	return s, nil
 }

@@ -3,7 +3,6 @@ package membermetrics
 import (
 	"cmp"
 	"context"
-	"io"
 	"log/slog"
 	"maps"
 	"slices"
@@ -198,41 +197,6 @@ func (r *Reader) storeDigest(s *source, e exposition, wanted, at time.Time, err 
 	now.Digest = e.digest
 	now.Digest.At = at
 	s.latest, s.wanted, s.read = now, wanted, time.Now()
-}
-
-// Open requests the member's own metrics, as text of at most 4 MiB. Reading them to the end
-// also updates the digest and the quota, or fails if they are another member's. The caller must close the reader.
-//
-// The caller needs a response of its own and sets its pace, so it neither waits for other requests nor holds them up.
-func (r *Reader) Open(ctx context.Context, member cluster.ID) (io.ReadCloser, error) {
-	s, err := r.sourceOf(ctx, member)
-	if err != nil {
-		return nil, err
-	}
-	ctx, cancel := r.untilClosed(ctx)
-	at := time.Now()
-	body, err := r.open(ctx, s)
-	if err != nil {
-		cancel()
-		r.lookElsewhere(s)
-		return nil, err
-	}
-
-	done := func(e exposition) error {
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		err := r.accept(s, e, at)
-		r.storeDigest(s, e, at, at, err)
-		if err != nil {
-			s.dropConnection()
-			return err
-		}
-		if s.member() != member {
-			return errOtherMember
-		}
-		return nil
-	}
-	return &parsingBody{body: body, cancel: cancel, parser: newParser(r.memberIDs()), done: done}, nil
 }
 
 // untilClosed returns a context that is cancelled with ctx or by Close.

@@ -1,7 +1,6 @@
 package membermetrics
 
 import (
-	"cmp"
 	"compress/gzip"
 	"context"
 	"crypto/tls"
@@ -184,34 +183,3 @@ func (l *limitedBody) Read(p []byte) (int, error) {
 }
 
 func (l *limitedBody) Close() error { return l.c.Close() }
-
-// parsingBody is a response body that is parsed while the caller reads it. The result is dropped
-// unless the caller reads to the end.
-type parsingBody struct {
-	body   io.ReadCloser
-	cancel context.CancelFunc
-	parser *parser // nil after the end or an error
-	done   func(exposition) error
-}
-
-func (s *parsingBody) Read(p []byte) (int, error) {
-	n, err := s.body.Read(p)
-	if s.parser == nil {
-		return n, err
-	}
-	_, _ = s.parser.Write(p[:n]) // It never fails.
-	if errors.Is(err, io.EOF) {
-		if e, invalid := s.parser.finish(); invalid == nil {
-			err = cmp.Or(s.done(e), err)
-		}
-	}
-	if err != nil {
-		s.parser = nil
-	}
-	return n, err
-}
-
-func (s *parsingBody) Close() error {
-	defer s.cancel()
-	return s.body.Close()
-}
