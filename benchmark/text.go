@@ -77,7 +77,8 @@ func (t *textWriter) heading(r Report) {
 		t.line("  Latency is measured from the time an operation was due.")
 	}
 
-	details := fmt.Sprintf("keys %d B, values %d B, %d keys %s, endpoints %s", s.KeySize, s.ValueSize, s.KeySpace, s.Distribution, s.EndpointMode)
+	details := fmt.Sprintf("keys %d B, values %d B, %d keys %s, %s in mode %s",
+		s.KeySize, s.ValueSize, s.KeySpace, s.Distribution, display.Count(len(r.Endpoints), "endpoint"), s.EndpointMode)
 	switch r.Type {
 	case Mixed:
 		details += fmt.Sprintf(", %s reads", formatPercent(100*s.ReadRatio))

@@ -292,3 +292,13 @@ func TestCompareCorrectsThroughputOfOlderPacedRun(t *testing.T) {
 		equal(t, "throughput after", c.Figures[0].After, 1)
 	}
 }
+
+// TestReportCountsEndpointsThatWereUsed: a single connection reaches one endpoint, however many there are.
+func TestReportCountsEndpointsThatWereUsed(t *testing.T) {
+	onFakes(t, 3, func(t *testing.T, _ *fake.Cluster, cfg Config) {
+		for connections, says := range map[int]string{1: "1 endpoint in mode all", 4: "3 endpoints in mode all"} {
+			cfg.Connections = connections
+			assertPrints(t, mustComplete(t, cfg, Operations{Succeeded: 300}), says)
+		}
+	})
+}
