@@ -1,6 +1,7 @@
 package benchmark
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -18,11 +19,13 @@ type observer struct {
 	c      Config
 	source *observe.Observer
 	reader *membermetrics.Reader
+	scouts *scouts       // used by the preflight check, and then by monitor
 	wake   chan struct{} // makes monitor poll the cluster immediately
 	budget *quotaBudget
 
 	mu      sync.Mutex       // guards the fields below
 	answers []cluster.Answer // each endpoint's response to the latest poll
+	proxies []string         // the endpoints that the latest poll could not take for one member
 	// initialEndpoints lists the configured endpoints that belonged to voting members when the run
 	// started. In AllEndpoints mode, the connections are spread over these endpoints.
 	initialEndpoints []string
@@ -44,10 +47,14 @@ func newObserver(c Config) (*observer, error) {
 	reader := membermetrics.New(membermetrics.Options{
 		Cluster: c.Cluster.Name, Logger: c.Logger, DialTimeout: c.Cluster.DialTimeout, Network: c.Cluster.Network,
 	})
-	return &observer{c: c, source: source, reader: reader, wake: make(chan struct{}, 1), budget: newQuotaBudget(c)}, nil
+	return &observer{
+		c: c, source: source, reader: reader, scouts: newScouts(c, source.Dialer()),
+		wake: make(chan struct{}, 1), budget: newQuotaBudget(c),
+	}, nil
 }
 
 func (o *observer) close() {
+	o.scouts.close()
 	o.reader.Close()
 	o.source.Close()
 }
@@ -59,6 +66,18 @@ func (o *observer) refreshQuotas(ctx context.Context) {
 	o.reader.RefreshQuotas(ctx, membermetrics.QuotaMissing(o.source.Members()))
 }
 
+// quotas returns the known quotas of the members that have a Status. configured is the fallback, or 0 for none.
+func (o *observer) quotas(v cluster.Verdict, configured int64) map[cluster.ID]cluster.Quota {
+	quotas := map[cluster.ID]cluster.Quota{}
+	for _, m := range v.Members {
+		fromMetrics := cmp.Or(o.reader.Quota(m.ID), o.scouts.quotas[m.ID])
+		if quota, known := cluster.QuotaOf(m.Status, fromMetrics, configured).Get(); known {
+			quotas[m.ID] = quota
+		}
+	}
+	return quotas
+}
+
 // metrics scrapes each member's metrics. Members that do not respond are omitted from the result.
 func (o *observer) metrics(ctx context.Context) map[cluster.ID]cluster.Digest {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
@@ -68,15 +87,15 @@ func (o *observer) metrics(ctx context.Context) map[cluster.ID]cluster.Digest {
 	return o.reader.Digests()
 }
 
-func (o *observer) observe(ctx context.Context) cluster.Verdict {
+func (o *observer) observe(ctx context.Context) observe.Round {
 	round := o.source.Observe(ctx)
-	v := round.Verdict
 	o.refreshQuotas(ctx)
+
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.answers = round.Answers
-	o.track, _ = o.track.Next(v)
-	return v
+	o.answers, o.proxies = round.Answers, proxiesOf(round)
+	o.track, _ = o.track.Next(round.Verdict)
+	return round
 }
 
 // observeSoon asks the monitor goroutine to poll the cluster now instead of at its next tick.
@@ -110,7 +129,10 @@ func (o *observer) endpoints(mode string) []string {
 			if a.Status == nil || a.Status.IsLearner || a.Configured != configured {
 				continue
 			}
-			if mode == AllEndpoints || (a.Status.MemberID == leader) == (mode == LeaderOnly) {
+
+			// A new connection through a proxy may lead to any member.
+			hasRole := !slices.Contains(o.proxies, a.Endpoint) && (a.Status.MemberID == leader) == (mode == LeaderOnly)
+			if mode == AllEndpoints || hasRole {
 				endpoints = append(endpoints, a.Endpoint)
 			}
 		}
@@ -157,8 +179,8 @@ func (o *observer) monitor(ctx context.Context, d *driver) {
 		}
 
 		check := o.budget.beginCheck()
-		v := o.observe(ctx)
-		quotas := o.reader.Quotas(v.Members, o.c.Cluster.QuotaBytes)
+		v := o.scouts.survey(ctx, o.observe(ctx), 1)
+		quotas := o.quotas(v, o.c.Cluster.QuotaBytes)
 		o.budget.update(check, v, quotas)
 		if err := o.c.Fuse.check(v, quotas); err != nil {
 			d.fail(fuseError{err})

@@ -11,6 +11,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
@@ -20,21 +21,34 @@ func (o *observer) preflight(ctx context.Context) error {
 	deadline := time.Now().Add(o.c.Cluster.DialTimeout)
 	for {
 		check := o.budget.beginCheck()
-		v := o.observe(ctx)
-		err := checkQuorum(v, o.c)
+		round := o.observe(ctx)
+		err := checkQuorum(round.Verdict, o.c)
 		if err == nil {
-			err = o.checkFuse(ctx, check, v)
+			err = o.checkFuse(ctx, check, round)
 		}
 		if err == nil {
-			all := o.endpoints(AllEndpoints)
-			o.mu.Lock()
-			o.initialEndpoints = all
-			o.mu.Unlock()
+			o.chooseEndpoints()
 		}
 		if err == nil || ctx.Err() != nil || time.Now().After(deadline) {
 			return err
 		}
 		background.Sleep(ctx, 200*time.Millisecond)
+	}
+}
+
+// chooseEndpoints fixes the endpoints of AllEndpoints mode. It switches to that mode if the members that the run
+// is meant for may only be reached through a proxy.
+func (o *observer) chooseEndpoints() {
+	all, wanted := o.endpoints(AllEndpoints), o.endpoints(o.c.EndpointMode)
+
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.initialEndpoints = all
+
+	if len(wanted) == 0 && len(o.proxies) > 0 {
+		o.c.Logger.Warn("the endpoint mode cannot work through a proxy, so the benchmark uses all endpoints; pass the members' own addresses in --endpoints",
+			"mode", o.c.EndpointMode, "proxies", strings.Join(o.proxies, ","))
+		o.c.EndpointMode = AllEndpoints
 	}
 }
 
@@ -71,20 +85,40 @@ func checkQuorum(v cluster.Verdict, c Config) error {
 }
 
 // checkFuse returns an error if the cluster already violates a safety limit in Config.Fuse.
-func (o *observer) checkFuse(ctx context.Context, check sizeCheck, v cluster.Verdict) error {
+func (o *observer) checkFuse(ctx context.Context, check sizeCheck, round observe.Round) error {
+	searchCtx, cancel := context.WithTimeout(ctx, o.c.Cluster.DialTimeout)
+	defer cancel()
+	v := o.scouts.survey(searchCtx, round, searchAttempts)
 	if o.c.Fuse.QuotaShare > 0 {
 		o.awaitQuotas(ctx, v)
 	}
-	quotas := o.reader.Quotas(v.Members, o.c.Cluster.QuotaBytes)
+
+	quotas := o.quotas(v, o.c.Cluster.QuotaBytes)
 	if err := o.c.Fuse.check(v, quotas); err != nil {
 		return fmt.Errorf("refusing to start the benchmark: %w", err)
 	}
+
 	o.budget.update(check, v, quotas)
-	if labels := membersWithUnknownQuota(v, quotas); o.c.Fuse.QuotaShare > 0 && len(labels) > 0 {
+	if o.c.Fuse.QuotaShare > 0 {
+		o.warnOfUnprotectedMembers(v, quotas)
+	}
+	return nil
+}
+
+// warnOfUnprotectedMembers says which databases the fuse cannot keep below their quota.
+func (o *observer) warnOfUnprotectedMembers(v cluster.Verdict, quotas map[cluster.ID]cluster.Quota) {
+	if len(v.List) == 0 {
+		o.c.Logger.Warn("the member list is not available, so the benchmark could fill the database of a member that it does not see; pass the members' own addresses in --endpoints",
+			"members_seen", len(v.Members))
+	}
+	if labels := unseenMembers(v); len(labels) > 0 {
+		o.c.Logger.Warn("the database size of some members is unknown, so the benchmark could fill their databases; add their addresses to --endpoints",
+			"members", strings.Join(labels, ","))
+	}
+	if labels := membersWithUnknownQuota(v, quotas); len(labels) > 0 {
 		o.c.Logger.Warn("the quota of some members is unknown, so the benchmark could fill their databases; set db_quota_bytes (--db-quota-bytes)",
 			"members", strings.Join(labels, ","))
 	}
-	return nil
 }
 
 // check returns an error if the run must stop to protect the cluster. It skips the quota check for
@@ -145,12 +179,16 @@ const quotaTimeout = 2 * time.Second
 func (o *observer) awaitQuotas(ctx context.Context, v cluster.Verdict) {
 	ctx, cancel := context.WithTimeout(ctx, quotaTimeout)
 	defer cancel()
-	unknown := func() bool { return len(membersWithUnknownQuota(v, o.reader.Quotas(v.Members, 0))) > 0 }
+	unknown := func() bool { return len(membersWithUnknownQuota(v, o.quotas(v, 0))) > 0 }
 	if len(o.c.Cluster.MetricsURLs) > 0 && unknown() {
 		o.metrics(ctx) // a scrape identifies the member behind each metrics URL
 		o.refreshQuotas(ctx)
 	}
-	for ctx.Err() == nil && unknown() {
+
+	for attempt := 0; ctx.Err() == nil && unknown(); attempt++ {
+		if attempt < searchAttempts {
+			o.scouts.readQuotas(ctx)
+		}
 		background.Sleep(ctx, 20*time.Millisecond)
 	}
 }

@@ -58,6 +58,7 @@ func execute(ctx context.Context, c Config, e rpc.Engine, selfCheck bool, measur
 		return Report{}, err
 	}
 
+	c.EndpointMode = o.c.EndpointMode // The preflight check replaces a mode that cannot work.
 	r := &run{driver: newDriver(ctx, c, e, o), engineNote: c.EngineNote}
 	defer r.close()
 	id := runID()
@@ -143,7 +144,7 @@ func (r *run) measure() (Report, error) {
 
 	ctx := context.WithoutCancel(r.ctx)
 	after := r.observer.metrics(ctx)
-	v := r.observer.observe(ctx)
+	v := r.observer.observe(ctx).Verdict
 
 	report := r.report(result)
 	report.Preparation = preparation

@@ -42,6 +42,9 @@ func (c *Cluster) startSubcommand(ctx context.Context, kind string, flags []stri
 		members = append(members, m.Endpoint())
 	}
 	args := append([]string{kind, "start", "--listen-addr=" + addr, "--endpoints=" + strings.Join(members, ",")}, flags...)
+	if kind == "grpc-proxy" { // In etcd 3.5, it serves no metrics until it has reached itself at this address.
+		args = append(args, "--advertise-client-url="+addr)
+	}
 	log := filepath.Join(c.dir, kind+".log")
 	p, err := c.launch(c.opts.Binary, args, log)
 	if err != nil {
