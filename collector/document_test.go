@@ -128,7 +128,7 @@ func labelTables() []labelTable {
 		{"op: kinds of probe", "Description", "op", []*family{probeDuration, probeErrors, probeLatency}, [][2]string{
 			{"read_linearizable", "A read of one key, confirmed by a quorum. For a member that is not probed, the read in each scrape counts as a probe."},
 			{"read_serializable", "A read of one key that the member serves alone, which shows its own speed."},
-			{"write", "A write of one small key. Only with --probe.write."},
+			{"write", "A write of one small key. Only with --probe.write. If there is only a load balancer, the write goes through it, and the member label is empty."},
 		}},
 		{"rpc: requests that need permission", "Description", "rpc", []*family{memberPermitted}, [][2]string{
 			{"Status", "The member's state. Without permission, the member's own values are absent."},

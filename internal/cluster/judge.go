@@ -39,6 +39,7 @@ func Judge(o Observation) Verdict {
 	v.collectAlarms(o.Answers)
 	v.collectFailures(o, r)
 	v.recordResponders(o)
+	v.recordProxied(o, list)
 	v.findBlindSpots(o, list)
 	return v
 }

@@ -40,3 +40,16 @@ func (v *Verdict) recordResponders(o Observation) {
 		}
 	}
 }
+
+// ProxiedMembers lists the members that returned their Status through a load balancer or a proxy. Such a Status
+// is not in Verdict.Members, because it may come from another member in the next round.
+func ProxiedMembers(v *Verdict) []Member { return v.proxied }
+
+func (v *Verdict) recordProxied(o Observation, list chosenList) {
+	for _, a := range o.Answers {
+		if v.hasMainClusterStatus(a) && a.unattributable(list) {
+			id := a.Status.MemberID
+			v.proxied = append(v.proxied, Member{ID: id, Label: v.LabelOf(id), Listed: true, Started: true, Status: a.Status})
+		}
+	}
+}

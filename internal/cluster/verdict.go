@@ -52,6 +52,7 @@ type Verdict struct {
 	Truncated bool
 
 	responders []Responder
+	proxied    []Member // see ProxiedMembers
 }
 
 // SplitBrain has one value for each kind of split brain.

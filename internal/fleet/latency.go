@@ -18,13 +18,13 @@ func (m *monitor) Probed(r observe.ProbeResult) {
 	m.sampleMu.RLock()
 	defer m.sampleMu.RUnlock()
 
-	label, known := m.labels.get(r.Member)
-	if !known {
-		return
+	switch label, known := m.labels.get(r.Member); {
+	case known:
+		m.recordRequest(r)
+		m.recordLatencies(label, r)
+	case r.Member == 0 && r.Op == observe.OpWrite: // It went through a load balancer.
+		m.exportLatencies("", r)
 	}
-
-	m.recordRequest(r)
-	m.recordLatencies(label, r)
 }
 
 // recordRequest passes a request's outcome to the stall and cause trackers.
@@ -42,11 +42,17 @@ func (m *monitor) recordRequest(r observe.ProbeResult) {
 	}
 }
 
-// recordLatencies records a sample for each probe that shared the request. A timeout counts as a
-// latency sample, but other failures do not.
+// recordLatencies records a member's sample for each probe that shared the request.
 func (m *monitor) recordLatencies(label string, r observe.ProbeResult) {
 	m.throttling.recordProbe(label, r)
+	for _, latency := range m.exportLatencies(label, r) {
+		m.store.Sample(r.Member, r.Op, r.Ended, latency)
+	}
+}
 
+// exportLatencies passes each probe that shared the request to the sink, and returns their latency samples. A
+// timeout counts as a sample, but other failures do not.
+func (m *monitor) exportLatencies(label string, r observe.ProbeResult) (samples []time.Duration) {
 	for _, latency := range r.Latencies {
 		latency, measured := subtractPauses(m.pauses, latency, r.Ended)
 		if !measured {
@@ -55,15 +61,16 @@ func (m *monitor) recordLatencies(label string, r observe.ProbeResult) {
 
 		switch r.Failure {
 		case "":
-			m.store.Sample(r.Member, r.Op, r.Ended, latency)
+			samples = append(samples, latency)
 			m.opts.Sink.Observe(m.name, label, r.Op, latency)
 		case cluster.ReasonTimeout:
-			m.store.Sample(r.Member, r.Op, r.Ended, latency)
+			samples = append(samples, latency)
 			m.opts.Sink.TimeOut(m.name, label, r.Op, latency)
 		default:
 			m.opts.Sink.Fail(m.name, label, r.Op, r.Failure)
 		}
 	}
+	return samples
 }
 
 // subtractPauses corrects a latency by subtracting any time that this process spent paused. If the pauses

@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"slices"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -16,6 +17,7 @@ func (m *monitor) writeProbeGuard(quotasDue time.Time) func() (bool, *cluster.Fa
 		if v.Start.IsZero() {
 			return true, nil
 		}
+		v.Members = slices.Concat(v.Members, cluster.ProxiedMembers(&v))
 		return shouldSkipWrite(&v, m.metrics.Quotas(v.Members, m.config().QuotaBytes), time.Now().Before(quotasDue))
 	}
 }

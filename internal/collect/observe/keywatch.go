@@ -11,7 +11,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
-// watchRetryDelay is the delay before a broken watch is restarted on the next member.
+// watchRetryDelay is the delay before a broken watch is restarted on the next endpoint.
 const watchRetryDelay = time.Second
 
 // KeyChange is a key that was written or deleted.
@@ -20,8 +20,8 @@ type KeyChange struct {
 	Deleted bool
 }
 
-// WatchKeys watches the prefix until ctx ends and passes the changes to handle in order. If a
-// member fails, the watch resumes on the next member. Changes are missed only if etcd has compacted
+// WatchKeys watches the prefix until ctx ends and passes the changes to handle in order. If an
+// endpoint fails, the watch resumes on the next one. Changes are missed only if etcd has compacted
 // them in the meantime.
 func (o *Observer) WatchKeys(ctx context.Context, prefix string, handle func([]KeyChange)) {
 	var next etcd.Position
@@ -35,9 +35,9 @@ func (o *Observer) WatchKeys(ctx context.Context, prefix string, handle func([]K
 	}
 
 	for attempt := 0; ctx.Err() == nil; attempt++ {
-		if members := o.memberEndpoints(); len(members) > 0 {
+		if endpoints := o.clusterEndpoints(); len(endpoints) > 0 {
 			var err error
-			e := members[attempt%len(members)]
+			e := endpoints[attempt%len(endpoints)]
 			next, err = e.Watch(ctx, prefix, next, deliver)
 			if ctx.Err() == nil {
 				o.failures.record(watch, e.Failure(err, time.Now()))

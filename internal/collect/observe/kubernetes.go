@@ -2,6 +2,7 @@ package observe
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -15,16 +16,12 @@ import (
 // member to look for well-known keys, without reading their values. The result is unknown if the
 // member does not respond or denies the read.
 func (o *Observer) Kubernetes(ctx context.Context) cluster.Opt[bool] {
-	members := o.memberEndpoints()
-	if len(members) == 0 {
+	endpoints := o.clusterEndpoints()
+	if len(endpoints) == 0 {
 		return cluster.Opt[bool]{}
 	}
-	e := members[0]
-	for _, m := range members {
-		if m.Connected() {
-			e = m
-		}
-	}
+	e := endpoints[max(slices.IndexFunc(endpoints, (*endpoint).Connected), 0)]
+
 	ctx, cancel := context.WithTimeout(ctx, o.opts.LocalTimeout)
 	defer cancel()
 

@@ -81,7 +81,7 @@ func (w *writeProber) cleanUp() {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(w.observer.ctx), w.observer.opts.LocalTimeout)
 	defer cancel()
 	var lastFailure *cluster.Failure
-	for _, e := range w.observer.memberEndpoints() {
+	for _, e := range w.observer.clusterEndpoints() {
 		start := time.Now()
 		err := etcd.Identified(etcd.Ask(ctx, e.Conn, e.Lease.LeaseRevoke, &pb.LeaseRevokeRequest{ID: id}))
 		if err == nil {

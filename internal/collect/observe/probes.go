@@ -30,7 +30,7 @@ type ProbeSink interface {
 
 // ProbeResult is the outcome of one request.
 type ProbeResult struct {
-	Member  cluster.ID
+	Member  cluster.ID // 0 unless exactly one known member is behind the endpoint
 	Op      string
 	Failure cluster.Reason // empty if the request succeeded
 	Ended   time.Time
@@ -105,8 +105,8 @@ type prober struct {
 	inFlight sync.WaitGroup // running probes
 
 	cycles         int
-	pending        []*endpoint // the members not yet probed in this cycle
-	writeTarget    *endpoint   // the member that gets this cycle's write probe
+	pending        []*endpoint // the endpoints not yet probed in this cycle
+	writeTarget    *endpoint   // the endpoint that gets this cycle's write probe
 	sampleInterval time.Duration
 	memberInterval time.Duration // the delay from one member to the next
 }
@@ -121,17 +121,22 @@ func (p *prober) next(ctx context.Context) time.Duration {
 
 	e := p.pending[0]
 	p.pending = p.pending[1:]
-	p.start(ctx, e, &e.queues.serializable, OpReadSerializable)
-	p.start(ctx, e, &e.queues.linearizable, OpReadLinearizable)
+	if e.destination().Kind == cluster.OneMember { // Reads are meant to measure a member.
+		p.start(ctx, e, &e.queues.serializable, OpReadSerializable)
+		p.start(ctx, e, &e.queues.linearizable, OpReadLinearizable)
+	}
 	if e == p.writeTarget {
 		p.start(ctx, e, &e.queues.write, OpWrite)
 	}
 	return p.memberInterval
 }
 
-// beginCycle starts a new cycle. It returns false if there is no member to probe.
+// beginCycle starts a new cycle. It returns false if there is no endpoint to probe.
 func (p *prober) beginCycle() bool {
 	p.sampleInterval, p.pending, p.writeTarget = p.opts.sampleInterval(), p.observer.memberEndpoints(), nil
+	if len(p.pending) == 0 {
+		p.pending = p.observer.clusterEndpoints() // A write measures the cluster, so it may go to any member.
+	}
 	if p.opts.ConfiguredOnly {
 		p.pending = slices.DeleteFunc(p.pending, p.observer.onlyDiscovered)
 	}

@@ -119,6 +119,33 @@ func (o *Observer) memberEndpoints() []*endpoint {
 	return chosen
 }
 
+// clusterEndpoints returns the endpoints for requests that any member can serve: those of the members, and then
+// the load balancers. If there are neither, etcd may serve us without revealing who it is, so the connected
+// endpoints are used while there is a quorum.
+func (o *Observer) clusterEndpoints() []*endpoint {
+	usable := o.memberEndpoints()
+
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	var anonymous []*endpoint
+	for _, e := range o.endpoints {
+		switch e.destination().Kind {
+		case cluster.OneMember:
+		case cluster.SeveralMembers:
+			usable = append(usable, e)
+		case cluster.UnknownDestination:
+			if o.hasQuorum && !e.Advertised && e.Connected() {
+				anonymous = append(anonymous, e)
+			}
+		}
+	}
+
+	if len(usable) == 0 {
+		return anonymous
+	}
+	return usable
+}
+
 // configuredElsewhere reports whether a configured endpoint other than e leads to the member. The caller must
 // hold o.mu.
 func (o *Observer) configuredElsewhere(e *endpoint, id cluster.Identity) bool {
