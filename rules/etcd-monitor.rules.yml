@@ -1728,7 +1728,7 @@ groups:
         expr: >-
           (etcd_monitor:probes_answered:rate5m or etcd_monitor:probes_failed:rate5m * 0)
           + on (cluster, member, op) etcd_monitor:probes_failed:rate5m
-      # The failures of a member that was down count as 0 while a majority was up. In a
+      # The failures of a member that was down do not count while a majority was up. In a
       # rolling restart every member has some, although clients could always use the others.
       # The ranges cover the range of the rate, plus the scrape before it. While all members are
       # down, there is no count of voters, so a restart of the only member is ignored too. The
@@ -1739,6 +1739,7 @@ groups:
           + on (cluster, member, op) (
             (
               etcd_monitor:probes_failed:rate5m
+              # The member was down while a majority was up.
               unless on (cluster, member) (
                 min_over_time(etcd_monitor_member_up[8m]) == 0
                 and on (cluster) (
@@ -1747,6 +1748,7 @@ groups:
                 )
               )
             )
+            # Ignored failures count as 0.
             or etcd_monitor:probes_failed:rate5m * 0
           )
 
@@ -1789,15 +1791,15 @@ groups:
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: latency_high, type: high_latency}
         annotations:
-          summary: '{{ with $labels.member }}Member {{ . }} of {{ end }}etcd cluster {{ $labels.cluster }} is slow ({{ $labels.op }}).'
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is slow ({{ $labels.op }}).'
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='latency_high',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='latency_high',member=%q}[2m]))"
             $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-            The 99th percentile latency of {{ $labels.op }} probes through {{ or $labels.member "a load balancer" }} in {{ $labels.cluster }} is
+            The 99th percentile latency of {{ $labels.op }} probes through {{ $labels.member }} in {{ $labels.cluster }} is
             {{ $value | printf "%.3g" | humanizeDuration }}{{ range printf
             "etcd_monitor:threshold{cluster=%q,name=\"max_latency_seconds\"}" $labels.cluster | query }}; the limit is
             {{ .Value | humanizeDuration }}{{ end }}.
-          resolved: '{{ with $labels.member }}Member {{ . }} of {{ end }}etcd cluster {{ $labels.cluster }} was slow ({{ $labels.op }}).'
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was slow ({{ $labels.op }}).'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md

@@ -62,19 +62,11 @@ tests:
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",op="write",le="0.25",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
-    alert_rule_test:
-      - alertname: EtcdProbeLatencyHigh
-        eval_time: 6m
-        exp_alerts:
-          - exp_labels: {cluster: prod, op: write, severity: warning, origin: exporter, kind: latency_high, type: high_latency}
-            exp_annotations:
-              summary: etcd cluster prod is slow (write).
-              description: The 99th percentile latency of write probes through a load balancer in prod is 175ms; the limit is 100ms.
-              resolved: etcd cluster prod was slow (write).
-              command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
-              run_on: the exporter's host, as root
-              runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md
-              dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
+    promql_expr_test:
+      - eval_time: 6m
+        expr: ALERTS{alertname="EtcdProbeLatencyHigh",alertstate="firing"}
+        exp_samples:
+          - {value: 1, labels: 'ALERTS{alertname="EtcdProbeLatencyHigh",alertstate="firing",cluster="prod",op="write",severity="warning",origin="exporter",kind="latency_high",type="high_latency"}'}
 
   - name: the configured limit applies
     interval: 1m

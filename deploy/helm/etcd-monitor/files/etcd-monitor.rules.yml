@@ -1304,6 +1304,7 @@ groups:
           + on («cluster:», member, op«keep:, LABEL») (
             (
               etcd_monitor:probes_failed:rate5m
+              # The member was down while a majority was up.
               unless on («cluster:», member«keep:, LABEL») (
                 min_over_time(etcd_monitor_member_up[8m]) == 0
                 and on («cluster:»«keep:, LABEL») (
@@ -1312,6 +1313,7 @@ groups:
                 )
               )
             )
+            # Ignored failures count as 0.
             or etcd_monitor:probes_failed:rate5m * 0
           )
       - record: etcd_monitor:probes_bad:ratio5m
@@ -1336,10 +1338,10 @@ groups:
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: latency_high, type: high_latency}
         annotations:
-          summary: '{{ with $labels.member }}Member {{ . }} of {{ end }}etcd cluster {{ $labels.«cluster:» }} is slow ({{ $labels.op }}).'
+          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} is slow ({{ $labels.op }}).'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='latency_high',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='latency_high',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }}{{ .Labels.cause }} {{ end -}} The 99th percentile latency of {{ $labels.op }} probes through {{ or $labels.member "a load balancer" }} in {{ $labels.«cluster:» }} is {{ $value | printf "%.3g" | humanizeDuration }}{{ range printf "etcd_monitor:threshold{«cluster:»=%q«keep:,LABEL=%q»,name=\"max_latency_seconds\"}" $labels.«cluster:»«keep: $labels.LABEL» | query }}; the limit is {{ .Value | humanizeDuration }}{{ end }}.
-          resolved: '{{ with $labels.member }}Member {{ . }} of {{ end }}etcd cluster {{ $labels.«cluster:» }} was slow ({{ $labels.op }}).'
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='latency_high',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='latency_high',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }}{{ .Labels.cause }} {{ end -}} The 99th percentile latency of {{ $labels.op }} probes through {{ $labels.member }} in {{ $labels.«cluster:» }} is {{ $value | printf "%.3g" | humanizeDuration }}{{ range printf "etcd_monitor:threshold{«cluster:»=%q«keep:,LABEL=%q»,name=\"max_latency_seconds\"}" $labels.«cluster:»«keep: $labels.LABEL» | query }}; the limit is {{ .Value | humanizeDuration }}{{ end }}.
+          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was slow ({{ $labels.op }}).'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md
