@@ -38,6 +38,23 @@ func DisconnectedPeers(before, after Digest) (peers []ID) {
 	return peers
 }
 
+// ConnectedPeers returns the peers that a member has not lost, provided that it has heard from at least one of them
+// between the two digests. etcd does not say from which, so only one of these peers is certain to be running.
+func ConnectedPeers(before, after Digest) (peers []ID) {
+	if after.Increase(before, DigestPeerReceivedBytes).Or(0) == 0 {
+		return nil
+	}
+
+	lost := DisconnectedPeers(before, after)
+	for peer := range after.byPeer(DigestPeerActive) {
+		if !slices.Contains(lost, peer) {
+			peers = append(peers, peer)
+		}
+	}
+	slices.Sort(peers)
+	return peers
+}
+
 // byPeer returns the values of a metric whose only label is a member ID. It omits the ID 0, under which etcd
 // counts the heartbeats of all connections.
 func (d Digest) byPeer(name string) map[ID]Opt[float64] {

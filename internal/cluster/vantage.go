@@ -16,7 +16,7 @@ const (
 	// network, so failing to reach them proves nothing.
 	FromAnywhere Vantage = iota
 	// OnDefaultMemberHost means that a member is running on this host and listens on the default endpoint. If
-	// there is no route to a peer, the peer counts as down only if the quorum appears to be lost, or if
+	// there is no route to a peer, the peer counts as down only if the cluster has no leader, or if
 	// it is in Observation.Disconnected.
 	OnDefaultMemberHost
 	// OnMemberHost means that a member is running on this host and listens on a non-default endpoint. Its
@@ -31,14 +31,15 @@ const (
 // applyVantage returns the answers with Reached set for each advertised address that should be
 // reachable from our vantage point. A failure at such an address then counts against the member.
 //
-// A timeout alone never counts while the cluster has a quorum, because many firewalls open the client
-// port only to certain hosts.
-func applyVantage(o Observation) []Answer {
+// Many firewalls open the client port only to certain hosts, so silence counts only if the responding
+// members miss their peers too. A read that times out does not show that, because the cluster may merely be slow.
+func applyVantage(o Observation, connected []ID) []Answer {
 	if o.Vantage == FromAnywhere {
 		return o.Answers
 	}
 	hasQuorum := slices.ContainsFunc(o.Answers, func(a Answer) bool { return a.Read.Confirmed() })
-	withoutQuorum := !hasQuorum && slices.ContainsFunc(o.Answers, func(a Answer) bool { return a.Status != nil && a.Read.suggestsQuorumLoss() })
+	readsFail := !hasQuorum && o.Vantage != OnUnverifiedMemberHost && slices.ContainsFunc(o.Answers, respondsWithoutQuorum)
+	peersMissed := readsFail && !anyHasLeader(o.Answers) && !behindFirewall(o.Answers, connected)
 
 	refuses := func(a Answer) bool {
 		return hasQuorum && !a.Configured && refusesEverywhere(o.Answers, a.Wanted) && !advertisesOurHost(o, a.Wanted)
@@ -58,12 +59,29 @@ func applyVantage(o Observation) []Answer {
 		connectFailed := reason == ReasonRefused || reason == ReasonUnreachable
 		switch {
 		case refuses(a),
-			withoutQuorum && reason.suggestsQuorumLoss() && o.Vantage != OnUnverifiedMemberHost,
+			readsFail && reason == ReasonRefused,
+			peersMissed && reason.suggestsQuorumLoss(),
 			connectFailed && o.Vantage == OnMemberHost:
 			answers[i].Reached, answers[i].presumption = true, ByVantage
 		}
 	}
 	return answers
+}
+
+// respondsWithoutQuorum reports whether a voter returned its Status, but did not serve the read in time.
+func respondsWithoutQuorum(a Answer) bool { return a.Status != nil && a.Read.suggestsQuorumLoss() }
+
+// anyHasLeader reports whether a voter still has a leader although its read has failed. A leader steps down
+// within an election timeout of losing its majority, so such a cluster is slow rather than short of members.
+func anyHasLeader(answers []Answer) bool {
+	return slices.ContainsFunc(answers, func(a Answer) bool { return respondsWithoutQuorum(a) && a.Status.Leader != 0 })
+}
+
+// behindFirewall reports whether peers are connected, but none of them responds to us. At least one of them is
+// then running, so silence says nothing about any of them.
+func behindFirewall(answers []Answer, connected []ID) bool {
+	isConnectedPeer := func(a Answer) bool { return slices.Contains(connected, a.Identity().Member) }
+	return len(connected) > 0 && !slices.ContainsFunc(answers, isConnectedPeer)
 }
 
 // refusesEverywhere reports whether the member refuses connections at all its addresses, ignoring

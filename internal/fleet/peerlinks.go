@@ -53,7 +53,10 @@ func (l *peerLinks) record(digests map[cluster.ID]cluster.Digest) {
 }
 
 // disconnected returns the peers that any member has lost.
-func (l *peerLinks) disconnected() (peers []cluster.ID) {
+func (l *peerLinks) disconnected() []cluster.ID { return l.peers(cluster.DisconnectedPeers) }
+
+// peers returns the peers that choose finds in any member's readings.
+func (l *peerLinks) peers(choose func(before, after cluster.Digest) []cluster.ID) (peers []cluster.ID) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
@@ -63,7 +66,7 @@ func (l *peerLinks) disconnected() (peers []cluster.ID) {
 		if readings[0].longBefore(latest) {
 			before = readings[0].digest
 		}
-		peers = append(peers, cluster.DisconnectedPeers(before, latest)...)
+		peers = append(peers, choose(before, latest)...)
 	}
 	return peers
 }
@@ -81,8 +84,8 @@ func (l *peerLinks) settled() bool {
 	return l.readings != nil
 }
 
-// observeWithPeerLinks is like observe, but waits for the members' metrics if they may yet show that a member
-// is down. During an outage, the first round takes seconds, and no metrics are read until it has ended.
+// observeWithPeerLinks is like observe, but waits for the members' metrics if they may yet show whether a
+// member is down. During an outage, the first round takes seconds, and no metrics are read until it has ended.
 func (m *monitor) observeWithPeerLinks(ctx context.Context) cluster.Verdict {
 	round := m.observeRound(ctx)
 	cfg, _ := m.settings()
@@ -97,12 +100,14 @@ func (m *monitor) observeWithPeerLinks(ctx context.Context) cluster.Verdict {
 	}
 
 	round.Disconnected = m.links.disconnected()
-	return cluster.Judge(round.Observation)
+	return cluster.JudgeWithConnected(round.Observation, m.links.peers(cluster.ConnectedPeers))
 }
 
 // hasUnreachedMember reports whether requests have failed at the address of a member that we have never reached.
+// It ignores a member that counts as down because it refuses connections, which no metric would change.
 func hasUnreachedMember(v *cluster.Verdict) bool {
 	return slices.ContainsFunc(v.Members, func(m cluster.Member) bool {
-		return m.Unreached && slices.ContainsFunc(v.Failed, func(f cluster.EndpointFailure) bool { return f.Member == m.Label })
+		downBySilence := cluster.PresumedDown(&m) == cluster.ByVantage && m.Failure.Reason != cluster.ReasonRefused
+		return (m.Unreached || downBySilence) && slices.ContainsFunc(v.Failed, func(f cluster.EndpointFailure) bool { return f.Member == m.Label })
 	})
 }

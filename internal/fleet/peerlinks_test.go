@@ -2,9 +2,11 @@ package fleet
 
 import (
 	"fmt"
+	"sync"
 	"testing"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
@@ -49,6 +51,52 @@ func TestPeerLinksApplyOnlyToUnreachableMembers(t *testing.T) {
 
 				if h := f.Views(t.Context())[0].Health; h.State != test.want {
 					t.Errorf("the cluster is %s, want %s: %s", h.State, test.want, h.Summary())
+				}
+			})
+		})
+	}
+}
+
+// Disks that are slow enough leave a cluster without a leader, although all its members run and hear each other.
+func TestFirewalledPeersAreNotDownWhileTheyAreHeard(t *testing.T) {
+	t.Parallel()
+	for heard, want := range map[bool]cluster.Opt[bool]{true: {}, false: cluster.Known(false)} {
+		t.Run(fmt.Sprint("heard: ", heard), func(t *testing.T) {
+			simulated.Run(t, func(t *testing.T) {
+				c := fake.New(t, 3)
+				for i := 1; i < 3; i++ {
+					c.Server(i).Freeze()
+				}
+
+				received := 0
+				receive := func() {
+					const active, bytes = "etcd_network_active_peers{Remote=\"%x\"} 1\n", "etcd_network_peer_received_bytes_total{From=\"0\"} %d\n"
+					received += 100
+					c.SetMetricsText(fmt.Sprintf(active+active+bytes, c.Server(1).ID, c.Server(2).ID, received))
+				}
+				receive()
+
+				s := settings(t, map[string]*fake.Cluster{"red": c})
+				s.Clusters[0].Endpoints, s.Clusters[0].DiscoverMembers, s.Schedule.Digest = c.Endpoints()[:1], true, true
+				s.Schedule.MetricsInterval = 2 * time.Second
+				f := New(Options{UsePeerLinks: true, Vantages: map[string]cluster.Vantage{"red": cluster.OnDefaultMemberHost}})
+				defer f.Stop()
+				etcdtest.OK(t, f.Apply(s))
+				f.Start()
+
+				if heard {
+					var sending sync.WaitGroup
+					t.Cleanup(sending.Wait)
+					background.Repeat(t.Context(), &sending, 0, func() time.Duration {
+						receive()
+						return 1700 * time.Millisecond
+					})
+				}
+				time.Sleep(5 * time.Second)
+
+				v := f.Views(t.Context())[0]
+				if got := v.Verdict.Member(cluster.ID(c.Server(2).ID)).Up; got != want {
+					t.Errorf("up is %v, want %v: %s", got, want, v.Health.Summary())
 				}
 			})
 		})
