@@ -40,7 +40,7 @@ var claims = []claim{
 	{words: says(`One more failure would cost`), holds: func(r reading) bool { return r.tolerance() == 0 }},
 	{words: says(`One more failure may cost`), holds: reading.hasQuorum},
 	{words: says(`Too few voting members`), holds: func(r reading) bool { return r.howMany(r.serves) < r.voters() }, lastKnown: true},
-	{words: says(`changed at least (\d+) times`), holds: func(r reading) bool { return r.number() <= r.leadersLost() }, window: 15 * time.Minute},
+	{words: says(`term began at least (\d+) times`), holds: func(r reading) bool { return r.number() <= r.leadersLost() }, window: 15 * time.Minute},
 	{words: says(`several active leaders|several leaders`), holds: subjectHas(twoLeaders), lastKnown: true},
 	{words: says(`(\d+) (?:leaders|members that are scraped)`), holds: func(r reading) bool { return r.is(float64(r.howMany(r.leads)), 0) }},
 	{words: says(`(\d+) different clusters`), holds: func(r reading) bool { return r.is(1+oneIf(r.anyHas(ownCluster)), 0) }},

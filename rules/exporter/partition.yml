@@ -143,8 +143,8 @@ groups:
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='leader_flapping'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='leader_flapping'}[2m]))"
             $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-            The leader of {{ $labels.cluster }} changed at least {{ $value | printf "%.0f" }} times within an hour, including any
-            planned handovers. Writes wait for each new leader.
+            A new raft term began at least {{ $value | printf "%.0f" }} times in {{ $labels.cluster }} within an hour, including any
+            planned maintenance. Writes wait each time.
           resolved: 'The leader of etcd cluster {{ $labels.cluster }} changed too often.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root

@@ -56,8 +56,8 @@ groups:
         annotations:
           summary: 'The leader of etcd cluster {{ $labels.cluster }} keeps changing.'
           description: >-
-            The leader of {{ $labels.cluster }} changed at least {{ $value | printf "%.0f" }} times within an hour, including any
-            planned handovers. Writes wait for each new leader.
+            A new raft term began at least {{ $value | printf "%.0f" }} times in {{ $labels.cluster }} within an hour, including any
+            planned maintenance. Writes wait each time.
           resolved: 'The leader of etcd cluster {{ $labels.cluster }} changed too often.'
           command: journalctl -u etcd --since=-1h | etcd-monitor explain
           run_on: any etcd host in {{ $labels.cluster }}, as root

@@ -113,10 +113,10 @@ groups:
           summary: 'Disk syncs on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} are very slow.'
           description: >-
             {{ if $value }}WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} are
-            taking over {{ $value | humanizeDuration }} (p99). Expect elections and failed
+            taking over {{ $value | humanizeDuration }} (p99). Expect timeouts and failed
             writes{{ else }}{{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} cannot be measured
             right now. The alert keeps firing until recovery is confirmed{{ end }}.
-          resolved: 'Disk syncs on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow enough to cause elections.'
+          resolved: 'Disk syncs on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow enough to make writes fail.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
@@ -159,8 +159,8 @@ groups:
           summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} keeps stalling.'
           description: >-
             WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} took more than
-            a second on at least {{ $value | printf "%.0f" }} occasions in the last hour. Each stall can expire leases and cause an
-            election.
+            a second on at least {{ $value | printf "%.0f" }} occasions in the last hour. Each stall can expire leases and
+            interrupt clients.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} stalled repeatedly.'
           command: journalctl -u etcd --since=-1h | etcd-monitor explain
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root

@@ -25,7 +25,7 @@ tests:
           - exp_labels: {cluster: 'prod', member: 'm1', severity: 'warning', origin: 'exporter', kind: 'member_stalling', type: 'high_latency'}
             exp_annotations:
               summary: Member m1 of etcd cluster prod keeps stalling.
-              description: m1 in prod stalled at least 3 times in the last hour, for seconds at a time. Each stall can expire leases and cause an election.
+              description: m1 in prod stalled at least 3 times in the last hour, for seconds at a time. Each stall can expire leases and interrupt clients.
               resolved: Member m1 of etcd cluster prod stalled repeatedly.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root

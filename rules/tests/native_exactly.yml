@@ -77,8 +77,8 @@ tests:
             exp_annotations:
               summary: Disk syncs on member 1 of etcd cluster c are very slow.
               description: >-
-                WAL syncs on 1 in c are taking over 1.024s (p99). Expect elections and failed writes.
-              resolved: Disk syncs on member 1 of etcd cluster c were slow enough to cause elections.
+                WAL syncs on 1 in c are taking over 1.024s (p99). Expect timeouts and failed writes.
+              resolved: Disk syncs on member 1 of etcd cluster c were slow enough to make writes fail.
               command: etcd-monitor diagnose
               run_on: the host of 1 in c, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md

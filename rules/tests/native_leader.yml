@@ -34,7 +34,7 @@ tests:
             exp_annotations:
               summary: The leader of etcd cluster east keeps changing.
               description: >-
-                The leader of east changed at least 4 times within an hour, including any planned handovers. Writes wait for each new leader.
+                A new raft term began at least 4 times in east within an hour, including any planned maintenance. Writes wait each time.
               resolved: The leader of etcd cluster east changed too often.
               command: journalctl -u etcd --since=-1h | etcd-monitor explain
               run_on: any etcd host in east, as root
@@ -44,7 +44,7 @@ tests:
             exp_annotations:
               summary: The leader of etcd cluster prod keeps changing.
               description: >-
-                The leader of prod changed at least 5 times within an hour, including any planned handovers. Writes wait for each new leader.
+                A new raft term began at least 5 times in prod within an hour, including any planned maintenance. Writes wait each time.
               resolved: The leader of etcd cluster prod changed too often.
               command: journalctl -u etcd --since=-1h | etcd-monitor explain
               run_on: any etcd host in prod, as root

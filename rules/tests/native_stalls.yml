@@ -38,7 +38,7 @@ tests:
           - exp_labels: {cluster: 'prod', instance: 'm1:2379', pod: etcd-1, member: m1, severity: 'warning', origin: 'native', kind: 'member_stalling', type: 'high_latency'}
             exp_annotations:
               summary: Member m1 of etcd cluster prod keeps stalling.
-              description: WAL syncs on m1 in prod took more than a second on at least 3 occasions in the last hour. Each stall can expire leases and cause an election.
+              description: WAL syncs on m1 in prod took more than a second on at least 3 occasions in the last hour. Each stall can expire leases and interrupt clients.
               resolved: Member m1 of etcd cluster prod stalled repeatedly.
               command: journalctl -u etcd --since=-1h | etcd-monitor explain
               run_on: the host of m1:2379 in prod, as root

@@ -368,7 +368,7 @@ groups:
         annotations:
           summary: 'The leader of etcd cluster {{ $labels.«cluster:» }} keeps changing.'
           description: >-
-            The leader of {{ $labels.«cluster:» }} changed at least {{ $value | printf "%.0f" }} times within an hour, including any planned handovers. Writes wait for each new leader.
+            A new raft term began at least {{ $value | printf "%.0f" }} times in {{ $labels.«cluster:» }} within an hour, including any planned maintenance. Writes wait each time.
           resolved: 'The leader of etcd cluster {{ $labels.«cluster:» }} changed too often.'
           command: journalctl -u etcd --since=-1h | etcd-monitor explain
           run_on: any etcd host in {{ $labels.«cluster:» }}, as root
@@ -500,8 +500,8 @@ groups:
         annotations:
           summary: 'Disk syncs on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} are very slow.'
           description: >-
-            {{ if $value }}WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }} are taking over {{ $value | humanizeDuration }} (p99). Expect elections and failed writes{{ else }}{{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }} cannot be measured right now. The alert keeps firing until recovery is confirmed{{ end }}.
-          resolved: 'Disk syncs on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} were slow enough to cause elections.'
+            {{ if $value }}WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }} are taking over {{ $value | humanizeDuration }} (p99). Expect timeouts and failed writes{{ else }}{{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }} cannot be measured right now. The alert keeps firing until recovery is confirmed{{ end }}.
+          resolved: 'Disk syncs on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} were slow enough to make writes fail.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
@@ -535,7 +535,7 @@ groups:
         annotations:
           summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} keeps stalling.'
           description: >-
-            WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }} took more than a second on at least {{ $value | printf "%.0f" }} occasions in the last hour. Each stall can expire leases and cause an election.
+            WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }} took more than a second on at least {{ $value | printf "%.0f" }} occasions in the last hour. Each stall can expire leases and interrupt clients.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} stalled repeatedly.'
           command: journalctl -u etcd --since=-1h | etcd-monitor explain
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
