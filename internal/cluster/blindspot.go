@@ -96,7 +96,7 @@ var subjectTexts = map[Subject]blindSpotText{
 		"disks, requests and watchers",
 	},
 	SubjectHash: {
-		"A member is not returning a hash, so its data is not compared with the other members' data.",
+		"A member is not returning a hash, so its data cannot be compared.",
 		"If authentication is enabled, this requires the root role.", "whether all members have the same data",
 	},
 	SubjectPeerCertificate: {

@@ -54,7 +54,7 @@ var unknownHelp = map[Unknown]string{
 	UnknownProxy:             "The responding member is missing from its own member list, which is typical of etcd's grpc-proxy.",
 	UnknownNoMemberList:      "No member returned a member list, so the voters are not known.",
 	UnknownUnconfigured:      "Some voters are not reachable through any endpoint, and they may form a quorum.",
-	UnknownDeadlineTooShort:  "The reads had less than two seconds to complete before the deadline, and an election alone can take that long.",
+	UnknownDeadlineTooShort:  "The reads had less than two seconds to complete before the deadline, and even a healthy cluster can pause for that long.",
 	UnknownInconclusiveReads: "Reads failed, but for a reason that does not prove that the quorum is lost.",
 	UnknownStuck:             "etcd-monitor itself is stuck: its checks are overdue, and their last results are too old to show.",
 }

@@ -30,6 +30,8 @@ func (v *Verdict) describeQuorumRecovery() string {
 	needed, neededKnown := v.QuorumSize.Get()
 	up, upKnown := v.VotersUp.Get()
 	switch shortfall := needed - up; {
+	case v.Voters == Known(1):
+		return prefix + "the only voting member is working again."
 	case !upKnown || !neededKnown:
 		return prefix + "a majority of the voting members can reach each other again."
 	case shortfall <= 0:

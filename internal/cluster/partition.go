@@ -6,7 +6,8 @@ package cluster
 //   - another voter's read succeeded, and this voter has no leader or follows a leader from an older term, or
 //   - no voter's read succeeded, although enough voters respond to form a quorum.
 //
-// A member that is not responding is never suspected, because it is down or unreachable from here.
+// A member that is not responding is never suspected, because it is down or unreachable from here. Nor is
+// the only voter, which needs no peer to serve a read.
 // A member that is merely slow keeps its leader and term. A partitioned leader steps down within an
 // election timeout, so a leader that does not step down has a stalled disk instead.
 func (v *Verdict) detectPartitions(r roster) {
@@ -29,7 +30,7 @@ func (v *Verdict) detectPartitions(r roster) {
 			continue
 		}
 		switch p := &v.Members[i].Partition; {
-		case IsTrue(confirmed):
+		case IsTrue(confirmed), v.Voters == Known(1):
 			*p = Known(false)
 		case IsTrue(v.HasQuorum): // Another member served a linearizable read.
 			*p = v.lacksCurrentLeader(st)

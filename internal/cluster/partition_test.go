@@ -81,6 +81,15 @@ var partitions = []row{
 		m1 up 1, confirmed 0, partition 0, sees no leader
 		m2 up 0, confirmed 0, partition -, dns
 		m3 up 0, confirmed 0, partition -, dns`},
+	{"the only member hangs, and has no peer to lose", one.round(up(m1).leads(2).hangs()), `
+		quorum 0, claims 1, split brain 0 0
+		voters 1, up 1, confirmed 0, quorum size 1, tolerance -1, stale
+		m1 up 1, confirmed 0, partition 0, leads`},
+	{"the only voter hangs, and does not need its learner", one.learners(m2).round(up(m1).leaderless(2), learner(m2).follows(m1, 2)), `
+		quorum 0, claims 0, split brain 0 0
+		voters 1, up 1, confirmed 0, quorum size 1, tolerance -1, stale, learners 1
+		m1 up 1, confirmed 0, partition 0, sees no leader
+		m2 up 1, confirmed -, partition -, learner`},
 	{"too much packet loss to keep a leader", three.round(up(m1).leads(9).hangs(), up(m2).leaderless(9), up(m3).follows(m1, 9).hangs()), `
 		quorum 0, claims 1, split brain 0 0
 		voters 3, up 3, confirmed 0, quorum size 2, tolerance -2, stale

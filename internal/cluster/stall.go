@@ -227,26 +227,24 @@ func (s Stall) Describe(member string) string {
 	return fmt.Sprintf("%s stalled for about %.1f s. %s %s", member, s.Length.Seconds(), s.Why(), StallEffects(s))
 }
 
-// StallEffects describes whether the stall led to an election or to expired leases. The text has no
-// final full stop.
+// StallEffects describes whether the stall led to an election or to expired leases. It mentions elections
+// only if Election is known. The text has no final full stop.
 func StallEffects(s Stall) string {
 	var text string
-	switch elected, known := s.Election.Get(); {
-	case !known:
-		text = "It is unknown whether there was an election."
-	case elected:
-		text = "There was an election."
-	default:
-		text = "There was no election."
+	switch {
+	case IsTrue(s.Election):
+		text = "There was an election. "
+	case IsFalse(s.Election):
+		text = "There was no election. "
 	}
 
 	switch expired, known := s.LeasesExpired.Get(); {
 	case !known:
-		return text + " It is unknown whether leases expired"
+		return text + "It is unknown whether leases expired"
 	case expired == 0:
-		return text + " No lease expired"
+		return text + "No lease expired"
 	default:
-		return text + " " + display.Count(expired, "lease") + " expired"
+		return text + display.Count(expired, "lease") + " expired"
 	}
 }
 

@@ -92,7 +92,7 @@ func TestDescribeStall(t *testing.T) {
 			Cause: StallDisk, Fsyncs: Known(1), Commits: Known(2), Election: Known(true), LeasesExpired: Known(3),
 		},
 		"m1 stalled for about 6.0 s. The cause is unknown because the member's own metrics were not read. " +
-			"It is unknown whether there was an election. It is unknown whether leases expired": {Cause: StallUnknown},
+			"It is unknown whether leases expired": {Cause: StallUnknown},
 	} {
 		s.Length = 6 * time.Second
 		if got := s.Describe("m1"); got != want {

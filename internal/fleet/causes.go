@@ -250,7 +250,7 @@ func explainLastStall(v *View) *cause.Verdict {
 // evidence combines the latest measurements with the verdict. Members are in the same order as in
 // the verdict. The caller must hold mu.
 func (c *causeTracker) evidence(v *View, election bool) cause.Evidence {
-	e := cause.Evidence{Election: election, Limits: cause.Limits{
+	e := cause.Evidence{Election: election, OneVoter: v.Verdict.Voters == cluster.Known(1), Limits: cause.Limits{
 		Read: check.Limit(v.Thresholds, config.ThresholdMaxLatency), FsyncP99: check.Limit(v.Thresholds, config.ThresholdWALFsyncWarning),
 	}}
 

@@ -245,7 +245,7 @@ func (t transition) changeEvents() []event {
 			from, to := t.label(c.From.Leader), t.label(c.To.Leader)
 			message := fmt.Sprintf("%s is the new leader (previously %s)", to, from)
 			if from == to {
-				message = to + " was re-elected"
+				message = to + " is still the leader, in a new term"
 			}
 			events = append(events, newEvent(store.LeaderChanged, to, message,
 				slog.String("from", from), slog.String("to", to), slog.Uint64("term", c.To.Term)))

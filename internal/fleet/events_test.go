@@ -172,7 +172,7 @@ func TestClusterStateChangesProduceEvents(t *testing.T) {
 			},
 		}, `
 			info leader changed member=m1 from=m3 to=m1 term=3: m1 is the new leader (previously m3)
-			info leader changed member=m1 from=m1 to=m1 term=5: m1 was re-elected
+			info leader changed member=m1 from=m1 to=m1 term=5: m1 is still the leader, in a new term
 			info member removed member=m3: m3 was removed
 			info member added member=m2 learner=true: m2 was added as a learner
 			info member promoted member=m2: m2 was promoted to a voting member`},

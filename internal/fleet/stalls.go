@@ -296,19 +296,23 @@ func (m *monitor) reportStalls(ctx context.Context, sched Schedule, newStalls []
 	for i, s := range newStalls {
 		s.Election = m.terms.changed(s.Began, after.Term)
 		s.LeasesExpired = m.stalls.leasesExpired(s.Began, digests)
-		events[i] = stallEvent(s, labels[s.Member]).at(s.Ended, m.name)
+		events[i] = stallEvent(s, labels[s.Member], after.Voters).at(s.Ended, m.name)
 	}
 	m.publish(capEvents(events)...)
 }
 
 // stallEvent builds the event for a stall, omitting attributes whose value is unknown.
-func stallEvent(s cluster.Stall, member string) event {
+func stallEvent(s cluster.Stall, member string, voters cluster.Opt[int]) event {
 	attrs := []slog.Attr{slog.Float64("seconds", s.Length.Round(time.Millisecond).Seconds()), slog.String("cause", string(s.Cause))}
 	if elected, known := s.Election.Get(); known {
 		attrs = append(attrs, slog.Bool("election", elected))
 	}
 	if n, known := s.LeasesExpired.Get(); known {
 		attrs = append(attrs, slog.Int("leases_expired", n))
+	}
+
+	if voters == cluster.Known(1) { // Nobody can replace the only voter, so the message omits elections.
+		s.Election = cluster.Opt[bool]{}
 	}
 	return newEvent(store.MemberStalled, member, s.Describe(member), attrs...)
 }

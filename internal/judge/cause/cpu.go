@@ -29,7 +29,7 @@ var starvedProcess = pattern{
 		delayed := s.formatFigure("%d of %d serializable reads waited for %s or longer", p.Delayed, p.Count, display.Seconds(noticeableDelay))
 		return s.finding(slices.Concat([]string{delayed}, workFigures(s.Member), syncFigures(s.Member)),
 			"Member %s is slow because it is not getting enough CPU time: "+
-				"1 in 10 reads that need neither its disk nor its peers takes %s or longer, instead of %s.",
+				"1 in 10 reads that it answers alone, without waiting for its disk, takes %s or longer, instead of %s.",
 			s.Label, display.Seconds(p.P90), display.Seconds(p.Min))
 	},
 }

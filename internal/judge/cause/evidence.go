@@ -14,6 +14,9 @@ type Evidence struct {
 	Limits  Limits
 	// Election is true if the cluster elected a leader during the period.
 	Election bool
+	// OneVoter is true if the member list has a single voter, which is a quorum by itself. Members cannot show
+	// that, because it lacks members if there is no member list.
+	OneVoter bool
 }
 
 // Limits are the latency thresholds, in seconds. A limit of 0 is not checked.

@@ -89,7 +89,7 @@ func diskUnmeasured(s suspect) bool { return !s.load.FsyncBusy.OK }
 // which only linearizable reads need. It compares the fastest read of each kind, because a queue delays only
 // some reads while network latency delays all of them.
 func waitsForPeers(s suspect) bool {
-	return s.peerDelay() >= slowRoundTripSeconds && s.cluster.readsAreSlow()
+	return !s.cluster.OneVoter && s.peerDelay() >= slowRoundTripSeconds && s.cluster.readsAreSlow()
 }
 
 // readLatencyVaries reports whether read latencies vary enough to indicate a queue. Network latency costs a read

@@ -62,10 +62,14 @@ func (e Evidence) symptom() string {
 			return fmt.Sprintf("Member %s has no leader.", m.Label)
 		}
 	}
-	if e.Election {
-		return "The cluster has elected a new leader."
+
+	switch {
+	case !e.Election:
+		return e.describeSlowness()
+	case e.OneVoter:
+		return "The only voting member has begun a new raft term."
 	}
-	return e.describeSlowness()
+	return "The cluster has elected a new leader."
 }
 
 // describeSlowness describes the slowest member, or returns "" if no member is slow.
@@ -130,6 +134,8 @@ func unknownCause(e Evidence) Finding {
 	case len(fewSlowSyncs) > 0:
 		why = "the few syncs on " + display.List(fewSlowSyncs) + " were slow, but that is too little evidence to blame the disk; " +
 			"observing for longer would settle it"
+	case e.Election && e.OneVoter:
+		why = "no measurement accounts for it; the log would show whether it restarted"
 	case e.Election:
 		why = "no measurement accounts for it; the log would show whether leadership was transferred on purpose"
 	default:

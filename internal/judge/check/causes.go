@@ -86,7 +86,7 @@ var causes = subject{name: Causes, checks: []Check{
 		NoAlert: coveredByOtherAlerts,
 	},
 	{
-		ID: MemberRestarted, Meaning: "The cluster elected a leader because the previous one restarted.", Needs: []Source{MemberMetrics},
+		ID: MemberRestarted, Meaning: "A restart of the leader interrupted the cluster.", Needs: []Source{MemberMetrics},
 		Traits: Cause, Runbook: "EtcdMemberRestarting",
 		Limits: "From a member's third restart within an hour, `cause_unknown` is reported instead, as a warning.",
 		Steps: func(s *Situation, f Finding) []display.Step {
@@ -94,7 +94,7 @@ var causes = subject{name: Causes, checks: []Check{
 		},
 	},
 	{
-		ID: CauseUnknown, Meaning: "The cluster is slow or has elected a leader, and no finding explains why.", Needs: inMetricsOrLog,
+		ID: CauseUnknown, Meaning: "The cluster is slow or has begun a new raft term, and no finding explains why.", Needs: inMetricsOrLog,
 		Traits: Cause, Runbook: "EtcdLatencySLOBurn", Steps: suggestOtherEvidence,
 		NoAlert: "Persistent slowness and repeated elections have their own alerts, and this finding adds nothing to them.",
 	},
@@ -204,7 +204,12 @@ func pingPeers(s *Situation, f Finding) []display.Step {
 			step.Commands = append(step.Commands, "ping -c 10 -- "+display.ShellQuote(cluster.SafeEndpoint(u.Hostname())))
 		}
 	}
-	if len(step.Commands) == 0 {
+
+	switch {
+	case len(step.Commands) > 0:
+	case f.Detail == FromMonitor:
+		step.Commands = []string{"ping -c 10 HOST"}
+	default:
 		return singleStep("From each member's host, measure latency and packet loss to the other members:", "ping -c 10 HOST")
 	}
 	return []display.Step{step}

@@ -380,7 +380,7 @@ func renewCertificate(s *Situation, f Finding) []display.Step {
 	case c.File != "":
 		return singleStep("Renew the certificate. The new one takes effect at the next handshake:", showFile)
 	}
-	return singleStep("Renew the certificate the same way it was issued. Peers may use a separate certificate. This shows the one that expires first:",
+	return singleStep("Renew the certificate the same way it was issued. The peer port may have a separate one. This shows the certificate that expires first:",
 		showCertificate(c.Endpoint))
 }
 

@@ -86,10 +86,10 @@ var peerPortFailureTexts = map[cluster.Reason]string{
 }
 
 // findClosedPeerPort reports a member whose peer port does not accept connections. It skips members that are
-// down, because their finding already includes the state of the port.
+// down, because their finding already includes the state of the port, and the only member, whose port nobody needs.
 func findClosedPeerPort(s *detectorRun, m *cluster.Member) {
 	port, closed := s.closedPeerPort(m)
-	if !closed || m.Started && !cluster.IsTrue(m.Up) {
+	if !closed || m.Started && !cluster.IsTrue(m.Up) || len(s.Verdict.List) == 1 {
 		return
 	}
 

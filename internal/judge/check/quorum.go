@@ -142,6 +142,10 @@ func findQuorum(s *detectorRun) {
 	}
 }
 
+// hasOneVoter reports whether a single member is known to form the quorum, so that neither the network between
+// members nor an election can be at fault.
+func (e *Evidence) hasOneVoter() bool { return e.Verdict.Voters == cluster.Known(1) }
+
 // presumesVoterDown reports whether a voting member that we have never reached counts as down on one of the given grounds.
 func presumesVoterDown(v *cluster.Verdict, grounds ...cluster.Presumption) bool {
 	return slices.ContainsFunc(v.Members, func(m cluster.Member) bool {
@@ -310,7 +314,7 @@ func investigateQuorum(s *Situation, f Finding) (steps []display.Step) {
 			steps = append(steps, display.Do("Member "+m.Label+" is a learner, which serves almost no requests until it is promoted. "+
 				"Add the endpoint of a voting member."))
 		}
-		if cluster.IsFalse(m.HasLeader) {
+		if cluster.IsFalse(m.HasLeader) && !s.hasOneVoter() {
 			steps = append(steps, display.Do("Member "+m.Label+" reports that it has no leader: "+
 				"either the quorum is lost, or it is cut off from the others."))
 		}
@@ -330,6 +334,8 @@ func regainQuorum(s *Situation, _ Finding) []display.Step {
 	switch {
 	case s.tooManyWithoutData():
 		return []display.Step{look} // The findings about the lost data include the recovery steps.
+	case s.hasOneVoter():
+		return singleStep("The only voting member is running but stalled. On its host, check the disk and the CPU:", diskStatsCommand, cpuStatsCommand)
 	case presumesVoterDown(&s.Verdict, cluster.ByPeerMetrics): // The unreachable members may still have a quorum, so a repair could split the cluster.
 		elsewhere := display.Do("Check on the missing members' hosts whether they still have a quorum. " +
 			"If they do, repair the network. Otherwise, bring them back with their existing data. " +

@@ -32,8 +32,11 @@ var requests = subject{name: Requests, detectors: []func(*detectorRun){eachMembe
 			"It requires etcd 3.7 or `--metrics=extensive`.", 100*maxSlowWriteFraction),
 		AlertDiffers: "The alert waits for ten minutes, because elections and maintenance also delay writes.",
 		Steps: func(s *Situation, _ Finding) []display.Step {
-			return singleStep("A write waits for the disks of a majority and for the network between the members, and large values take longest. "+
-				"Find out what is being written:", s.ctl("census --live=30s"))
+			waitsFor := "the disks of a majority and for the network between the members"
+			if s.hasOneVoter() {
+				waitsFor = "the disk"
+			}
+			return singleStep("A write waits for "+waitsFor+", and large values take longest. Find out what is being written:", s.ctl("census --live=30s"))
 		},
 	},
 	{

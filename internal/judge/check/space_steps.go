@@ -212,7 +212,7 @@ func defragmentationSteps(s *Situation, voters []cluster.ID) []display.Step {
 	v := &s.Verdict
 	step := display.Step{Text: "Defragment one member at a time, the leader last. A member does not serve requests while it is being defragmented:"}
 	switch {
-	case v.Voters.Or(0) == 1:
+	case s.hasOneVoter():
 		step.Text = "Defragment the only voting member. All clients will have to wait until it finishes:"
 	case v.FailureTolerance.Or(0) == 0:
 		step.Text = "Defragment one member at a time, the leader last. The cluster has no member to spare, " +

@@ -31,6 +31,7 @@ var Examples = []Example{
 	{check.Unreachable, Of(FailsWith(cluster.ReasonTLSExpired)), "The members' certificates have expired"},
 	{check.QuorumUnknown, Of(Leaderless, WithoutEndpoint, WithoutEndpoint), "some voting members are not reachable through any endpoint"},
 	{check.QuorumLost, Of(Leaderless, Killed, Killed), "The quorum is lost"},
+	{check.QuorumLost, Of(ReadTimesOut(5 * time.Second)).WithPeerPorts(cluster.ReasonRefused), "The quorum is lost"},
 	{check.EndpointNotMember, Of(Healthy, Healthy, StrayEndpoint), "only 2 voting members. Nothing is responding at http://m3:2379"},
 	{check.MembersUnknown, withoutMemberList(), "no member returned the member list"},
 	{check.ToleranceUnknown, Of(Healthy, WithoutEndpoint, WithoutEndpoint), "the state of some of the 3 voting members is unknown"},
