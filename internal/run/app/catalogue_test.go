@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
@@ -54,13 +55,15 @@ func TestSoakFaultsAreDetectedOnEveryRelease(t *testing.T) {
 	}
 }
 
-// trial is a cluster of three voting members, which has worked so far, with a monitor and a judge.
+// trial is a cluster, by default of three voting members, which has worked so far, with a monitor and a judge.
 type trial struct {
 	judge
 	e       *etcdtest.Cluster
 	release string
 	stages  []check.ID
 	syncs   bool // The members wait for the disk of this machine, which may be slow indeed.
+
+	outputs map[string]string // everything that was shown after the last fault or repair
 }
 
 // patience is how long a fault or a repair may take to have its effect, on a busy machine.
@@ -75,7 +78,7 @@ func newTrial(t *testing.T, binary, release string, f fault) *trial {
 	}
 	r := &trial{e: etcdtest.New(t, o), release: release, stages: f.stages}
 
-	voters := r.e.Endpoints()[:3]
+	voters := r.e.Endpoints()[:cmp.Or(o.Members, 3)]
 	endpoints := "--endpoints=" + strings.Join(voters, ",")
 	serve, diagnose := []string{endpoints}, []string{endpoints}
 	if f.hash {
@@ -119,6 +122,7 @@ func (r *trial) until(when string, wrong func() string) {
 func (r *trial) works(when string) {
 	r.t.Helper()
 	r.awaitHealth(when, true)
+	r.outputs = r.showEverywhere()
 }
 
 // awaitHealth waits until the oracle succeeds, and no face has anything against the cluster.
@@ -173,6 +177,7 @@ func (r *trial) failsBecause(when string, causes, reasons []string, blind ...str
 		return strings.Join(staging.Contradictions(r.e, r.report, r.stages...), "\n")
 	})
 	r.t.Logf("%s: %s", when, all["diagnose"].first)
+	r.outputs = r.showEverywhere()
 }
 
 func hasAny(text string, parts []string) bool {

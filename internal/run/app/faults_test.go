@@ -16,6 +16,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/oracle"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/reporttest"
 )
 
 // fault is an entry of the catalogue.
@@ -67,16 +68,19 @@ var catalogue = []fault{
 
 	// robustness/failpoint/network.go, robustness/failpoint/kill.go
 	{name: "blackhole and crashes", cluster: etcdtest.Options{Proxied: true}, run: blackholeAndCrashes},
+	{name: "firewall on the peer port", quick: "3.7", cluster: etcdtest.Options{Proxied: true}, run: firewallOnPeerPort},
 
 	// e2e/http_health_check_test.go, where failpoints block the raft loop
 	{name: "frozen leader", run: frozenLeader},
 	{name: "disks that stand still", since: "3.7", cluster: etcdtest.Options{Fsync: true}, run: disksStandStill},
+	{name: "cluster of one", since: "3.7", quick: "3.7", cluster: etcdtest.Options{Members: 1, Fsync: true}, stages: stalled, run: clusterOfOne},
 }
 
 var (
 	alarm        = []check.ID{check.AlarmActive}
 	corruption   = []check.ID{check.AlarmActive, check.DataInconsistent, check.MemberDataDiffers}
 	fullDatabase = []check.ID{check.AlarmActive, check.DatabaseNearQuota, check.DatabaseFillingUp}
+	stalled      = []check.ID{check.QuorumLost, check.MemberDown} // Status blocks too, once a commit hangs.
 	split        = []check.ID{check.SplitBrain, check.MemberDataDiffers}
 )
 
@@ -366,6 +370,25 @@ func blackholeAndCrashes(r *trial) {
 	r.ok(r.oracle.WrongData())
 }
 
+// firewallOnPeerPort leaves a member that responds to clients, and has lost its leader.
+func firewallOnPeerPort(r *trial) {
+	m := r.follower()
+	r.ok(r.e.Firewall(m.Index()))
+	r.failsBecause("the peer port is blocked", []string{"peer_port_closed: Member " + m.Name()}, []string{"partition_suspected"})
+
+	// The network is named as a cause only after the member's metrics have ruled out its disk.
+	r.until("the cause is found", func() string {
+		r.observe()
+		if len(r.report.Causes) == 0 || r.report.Causes[0].Next.Text == "" {
+			return fmt.Sprintf("diagnose has no cause with a step: %+v", r.report.Causes)
+		}
+		return ""
+	})
+
+	r.ok(r.e.RemoveFirewall(m.Index()))
+	r.works("after the rule was removed")
+}
+
 func frozenLeader(r *trial) {
 	m := r.leader()
 	r.ok(m.Freeze())
@@ -382,4 +405,20 @@ func disksStandStill(r *trial) {
 		r.ok(m.SlowDisk(10 * time.Minute))
 	}
 	r.failsBecause("no fsync ends", []string{"disk"}, []string{"quorum_lost", "stall", "slow"})
+}
+
+// clusterOfOne stalls and then restarts the only member. Neither is a matter of peers or elections.
+func clusterOfOne(r *trial) {
+	m := r.e.Member(0)
+	r.ok(m.SlowDisk(10 * time.Minute))
+	r.failsBecause("no fsync ends", []string{"disk", "quorum_", "member_down"}, []string{"quorum_lost", "member_down", "stall", "slow"})
+	reporttest.ExpectNoPeers(r.t, r.outputs)
+
+	r.ok(m.Kill())
+	r.failsBecause("the member has crashed", []string{"No endpoint is responding"}, []string{"unreachable"})
+	reporttest.ExpectNoPeers(r.t, r.outputs)
+
+	r.ok(m.Launch())
+	r.works("after the restart")
+	reporttest.ExpectNoPeers(r.t, r.outputs)
 }

@@ -25,6 +25,21 @@ func (c *Cluster) Isolate(i int, f Fault) error {
 	return c.Partition([][]int{{i}, rest}, f)
 }
 
+// Firewall isolates member i and closes its peer port to everybody, as a new firewall rule on its host does.
+// Clients can still reach it.
+func (c *Cluster) Firewall(i int) error {
+	if err := c.Isolate(i, Blackhole); err != nil {
+		return err
+	}
+	return c.Member(i).peerLink.shut()
+}
+
+// RemoveFirewall opens the peer port of member i again, and heals all links between members.
+func (c *Cluster) RemoveFirewall(i int) error {
+	c.Heal()
+	return c.Member(i).peerLink.reopen()
+}
+
 // Partition breaks all links between members of different groups. Three groups
 // with one member each make a cluster in which no member reaches any other.
 // Members without a group keep all their links. Existing faults stay.
