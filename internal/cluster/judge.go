@@ -17,6 +17,7 @@ func JudgeWithConnected(o Observation, connected []ID) Verdict {
 	o.Answers = identifyAnswers(o)
 	main, ids := mainCluster(o.Answers, o.Rivals)
 	list := chooseList(o, main)
+	o.Answers = withDropped(o, main, list)
 	r := newRoster(o, main, list)
 
 	v := Verdict{

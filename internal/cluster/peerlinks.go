@@ -55,6 +55,30 @@ func ConnectedPeers(before, after Digest) (peers []ID) {
 	return peers
 }
 
+// HeardPeers returns the peers from which a member has received messages between two digests. A leader hears all
+// running members. So does every member while there is no leader, because they all ask for votes.
+func HeardPeers(before, after Digest) (peers []ID) {
+	earlier := before.byPeer(DigestBytesFromPeer)
+	for peer, bytes := range after.byPeer(DigestBytesFromPeer) {
+		if CounterIncrease(earlier[peer], bytes).Or(0) > 0 {
+			peers = append(peers, peer)
+		}
+	}
+	return peers
+}
+
+// PeerLinksOf returns the small part of a digest that the functions in this file read.
+func PeerLinksOf(d Digest) Digest {
+	links := Digest{At: d.At}
+	for _, v := range d.Values {
+		switch v.Name {
+		case DigestPeerReceivedBytes, DigestIsLeader, DigestBytesFromPeer, DigestPeerActive:
+			links.Values = append(links.Values, v)
+		}
+	}
+	return links
+}
+
 // byPeer returns the values of a metric whose only label is a member ID. It omits the ID 0, under which etcd
 // counts the heartbeats of all connections.
 func (d Digest) byPeer(name string) map[ID]Opt[float64] {

@@ -104,7 +104,7 @@ func (f *Fleet) newMonitor(cfg config.Cluster, history config.History) (*monitor
 
 	options := observe.Options{
 		Cluster: cfg, Logger: o.Logger, Vantage: o.Vantages[cfg.Name], OnRound: m.record, Handshakes: f.handshakes,
-		LocalTimeout: o.LocalTimeout, LinearizableTimeout: o.LinearizableTimeout,
+		LocalTimeout: o.LocalTimeout, LinearizableTimeout: o.LinearizableTimeout, HeardByPeers: m.links.heard,
 	}
 	if o.UsePeerLinks {
 		options.Disconnected = m.links.disconnected

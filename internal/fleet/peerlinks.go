@@ -1,7 +1,8 @@
 package fleet
 
-// A command that starts during an outage has never seen the missing members respond, so it cannot tell them
-// from members in another network. The metrics of the remaining members settle that question.
+// A member that we cannot reach may be down or in another network. A command that starts during an outage cannot
+// tell, and neither can the exporter once the member's endpoint has been dropped. The metrics of the remaining
+// members settle that question.
 
 import (
 	"context"
@@ -19,10 +20,11 @@ const maxPeerLinkWait = 2 * cluster.MinPeerSilence
 // peerLinks keeps enough of the members' recent metrics to tell which peers they have lost. The zero value
 // is ready to use.
 type peerLinks struct {
-	mu sync.Mutex // guards readings
+	mu sync.Mutex // guards the fields below
 	// readings holds at least one reading of each member whose last fetch succeeded, oldest first. It is nil
 	// until a fetch has ended.
 	readings map[cluster.ID][]linkReading
+	expires  time.Time // when the readings stop describing the present
 }
 
 type linkReading struct {
@@ -37,19 +39,19 @@ func (r linkReading) longBefore(later cluster.Digest) bool {
 }
 
 // record adds the members' latest digests, and forgets the members that have none.
-func (l *peerLinks) record(digests map[cluster.ID]cluster.Digest) {
+func (l *peerLinks) record(digests map[cluster.ID]cluster.Digest, fetchInterval time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
 	next := map[cluster.ID][]linkReading{}
 	for member, d := range digests {
-		readings := append(l.readings[member], linkReading{digest: d, received: time.Now()})
+		readings := append(l.readings[member], linkReading{digest: cluster.PeerLinksOf(d), received: time.Now()})
 		for len(readings) > 1 && readings[1].longBefore(d) {
-			readings = readings[1:]
+			readings = slices.Delete(readings, 0, 1)
 		}
 		next[member] = readings
 	}
-	l.readings = next
+	l.readings, l.expires = next, time.Now().Add(3*fetchInterval)
 }
 
 // disconnected returns the peers that any member has lost.
@@ -69,6 +71,33 @@ func (l *peerLinks) peers(choose func(before, after cluster.Digest) []cluster.ID
 		peers = append(peers, choose(before, latest)...)
 	}
 	return peers
+}
+
+// heard reports whether the member's peers show it to have been running after the given time.
+//
+// Followers get no messages from each other. If the leader's metrics are not available, an open connection must
+// therefore do.
+func (l *peerLinks) heard(member cluster.ID, since time.Time, hasQuorum bool) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if time.Now().After(l.expires) {
+		return false
+	}
+
+	seesLeader, connected := false, false
+	for _, readings := range l.readings {
+		before, latest := readings[0].digest, readings[len(readings)-1].digest
+		seesLeader = seesLeader || before.Value(cluster.DigestIsLeader) == cluster.Known(1.0) && readings[0].longBefore(latest)
+		if !before.At.After(since) {
+			continue // The member may have failed since its last message.
+		}
+
+		if slices.Contains(cluster.HeardPeers(before, latest), member) {
+			return true
+		}
+		connected = connected || slices.Contains(cluster.ConnectedPeers(before, latest), member)
+	}
+	return hasQuorum && !seesLeader && connected
 }
 
 // settled reports whether all readable metrics have been followed for long enough to show a peer's silence.

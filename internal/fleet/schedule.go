@@ -154,8 +154,8 @@ func (m *monitor) refreshDigests(ctx context.Context, interval time.Duration) bo
 	for _, d := range digests {
 		m.readings.record(d.Member, d.Digest, fromMonitor, fetchInterval)
 	}
-	if m.opts.UsePeerLinks && len(digests) > 0 {
-		m.links.record(m.metrics.Digests())
+	if len(digests) > 0 {
+		m.links.record(m.metrics.Digests(), fetchInterval)
 	}
 	m.checkKeyCount()
 	due := m.kubernetesDue.Load() || time.Since(m.kubernetesCheckedAt) >= kubernetesRefresh

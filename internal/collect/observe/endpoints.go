@@ -152,13 +152,16 @@ func (o *Observer) updateFromRound(r *round, v cluster.Verdict) {
 
 	for _, q := range r.queries {
 		o.recordAnswer(q.endpoint, q.answer, r.start)
+		o.rememberAddress(q.endpoint, q.answer, r.start)
 	}
 
 	if hasNewerList {
 		o.pruneDiscovered(m)
+		o.forgetLastAddresses()
 		r.forgetStoppedClusters(&v)
 	}
 	o.searchMembers()
+	o.checkDroppedAddresses()
 }
 
 // respondingURL returns an endpoint at which a voter has returned its status, or "". The caller must hold r.mu.

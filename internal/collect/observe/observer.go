@@ -35,6 +35,9 @@ type Options struct {
 	Vantage cluster.Vantage
 	// Disconnected, if set, supplies cluster.Observation.Disconnected. It must not call the Observer.
 	Disconnected func() []cluster.ID
+	// HeardByPeers, if set, reports whether the other members' metrics show a member to have been running after
+	// the given time. It must not call the Observer.
+	HeardByPeers func(member cluster.ID, since time.Time, hasQuorum bool) bool
 
 	// OnRound, if set, is called once at the end of each round, before the
 	// callers that wait for the round continue. Rounds may overlap. Those that Close interrupts are left out.
@@ -54,6 +57,14 @@ type Options struct {
 // judgesUnreached reports whether a failure can count against a member that has never responded.
 func (o *Options) judgesUnreached() bool {
 	return o.Vantage != cluster.FromAnywhere || o.Disconnected != nil
+}
+
+// newDialer returns a dialer with the files and credentials of c.
+func (o *Options) newDialer(c config.Cluster) (*etcd.Dialer, error) {
+	return etcd.NewDialer(etcd.Options{
+		Cluster: c, Logger: o.Logger, Resolver: o.resolver, Control: o.control, Handshakes: o.Handshakes,
+		LocalTimeout: o.LocalTimeout, LinearizableTimeout: o.LinearizableTimeout,
+	})
 }
 
 // Round is the result of one round of requests: the responses and the verdict.
@@ -90,11 +101,12 @@ type Observer struct {
 	// disabled.
 	probed atomic.Pointer[[]*endpoint]
 
-	mu        sync.Mutex // guards the fields below
-	endpoints []*endpoint
-	searches  map[memberURL]searchState // advertised URLs that were tried, with the result
-	list      []cluster.ListedMember    // the last member list from a member with a quorum
-	listedAt  time.Time                 // the start of the round that fetched that list
+	mu            sync.Mutex // guards the fields below
+	endpoints     []*endpoint
+	searches      map[memberURL]searchState         // advertised URLs that were tried, with the result
+	lastAddresses map[cluster.Identity]*lastAddress // see dropped.go
+	list          []cluster.ListedMember            // the last member list from a member with a quorum
+	listedAt      time.Time                         // the start of the round that fetched that list
 	// peers is the member list from which peer URLs are taken. It may come from a member without a
 	// quorum until a better list is available.
 	peers        []cluster.ListedMember
@@ -119,14 +131,11 @@ func New(opts Options) (*Observer, error) {
 	opts.LocalTimeout = cmp.Or(opts.LocalTimeout, etcd.LocalTimeout)
 	opts.LinearizableTimeout = cmp.Or(opts.LinearizableTimeout, etcd.LinearizableTimeout)
 	opts.Logger = cmp.Or(opts.Logger, slog.New(slog.DiscardHandler))
-	dialer, err := etcd.NewDialer(etcd.Options{
-		Cluster: opts.Cluster, Logger: opts.Logger, Resolver: opts.resolver, Control: opts.control, Handshakes: opts.Handshakes,
-		LocalTimeout: opts.LocalTimeout, LinearizableTimeout: opts.LinearizableTimeout,
-	})
+	dialer, err := opts.newDialer(opts.Cluster)
 	if err != nil {
 		return nil, err
 	}
-	o := &Observer{opts: opts, dialer: dialer, searches: map[memberURL]searchState{}}
+	o := &Observer{opts: opts, dialer: dialer, searches: map[memberURL]searchState{}, lastAddresses: map[cluster.Identity]*lastAddress{}}
 	o.ctx, o.cancel = context.WithCancel(context.Background())
 	o.rounds.start = o.startRound
 	o.rounds.grace = roundGrace

@@ -28,6 +28,7 @@ type round struct {
 	// unreachable holds the last failure of each advertised address that is being retried in the
 	// background instead of in this round.
 	unreachable []cluster.Answer
+	dropped     []cluster.Answer  // see cluster.Observation.Dropped
 	pauses      background.Pauses // pauses of this process during the round
 
 	mu            sync.Mutex // guards the fields below
@@ -55,6 +56,7 @@ func (o *Observer) startRound() startedRound {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	r.prevLeader, r.prevMembers, r.conflictingIDs, r.mark = o.leader, o.list, o.conflictingIDs, o.mark
+	r.dropped = o.droppedAnswers()
 	for _, e := range o.endpoints {
 		if e.standby {
 			continue
@@ -278,7 +280,7 @@ func (r *round) observation() cluster.Observation {
 	now := time.Now()
 	obs := cluster.Observation{
 		Cluster: r.observer.opts.Cluster.Name, Start: r.start, End: now,
-		Lists: slices.Clone(r.lists), PartLists: slices.Clone(r.partLists),
+		Lists: slices.Clone(r.lists), PartLists: slices.Clone(r.partLists), Dropped: r.dropped,
 		Remembered: r.prevMembers, Rivals: r.conflictingIDs, Vantage: r.observer.opts.Vantage,
 	}
 	if disconnected := r.observer.opts.Disconnected; disconnected != nil {
