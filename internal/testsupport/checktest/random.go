@@ -18,18 +18,24 @@ func Random(r *rand.Rand) Cluster { return RandomOfSize(r, OneOf(r, 0, 1, 1, 2, 
 
 // RandomOfSize is like [Random] for a given number of members.
 func RandomOfSize(r *rand.Rand, size int) Cluster {
+	// Outages lead to the longest chains of causes and effects, so the fault that members share is often one.
+	outage := OneOf(r, Killed, Leaderless, Leaderless, ReadTimesOut(5*time.Second))
+	shared := OneOf(r, outage, randomMember(r, size))
+
 	members := make([]Member, size)
-	shared := randomMember(r, size) // Some faults, such as a lost quorum, show on all members alike.
 	for i := range members {
 		members[i] = OneOf(r, Healthy, Healthy, shared, shared, randomMember(r, size))
 	}
 
 	o := Observed(members...)
-	for range r.IntN(3) {
+	for range OneOf(r, 0, 0, 1, 2) {
 		OneOf(r, observationChanges...)(r, &o)
 	}
 
 	c := From(o)
+	if r.IntN(4) > 0 { // The exporter checks the peer ports whenever a member has a problem.
+		c = c.WithPeerPorts(randomReasons(r, c)...)
+	}
 	for range r.IntN(4) {
 		c = OneOf(r, clusterWideEvidence...)(r, c)
 	}
@@ -108,8 +114,6 @@ var observationChanges = []func(*rand.Rand, *cluster.Observation){
 }
 
 var clusterWideEvidence = []func(*rand.Rand, Cluster) Cluster{
-	func(r *rand.Rand, c Cluster) Cluster { return c.WithPeerPorts(randomReasons(r, c)...) },
-	func(r *rand.Rand, c Cluster) Cluster { return c.WithPeerPorts(randomReasons(r, c)...) },
 	func(r *rand.Rand, c Cluster) Cluster { return c.WithNewConnections(randomReasons(r, c)...) },
 	func(r *rand.Rand, c Cluster) Cluster { return ForKubernetes(c, OneOf(r, "3.5", "3.6", "3.7")) },
 	func(_ *rand.Rand, c Cluster) Cluster { return c.With(hashDenied) },
