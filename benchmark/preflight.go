@@ -124,8 +124,8 @@ func (o *observer) warnOfUnprotectedMembers(v cluster.Verdict, quotas map[cluste
 // check returns an error if the run must stop to protect the cluster. It skips the quota check for
 // members whose quota is unknown.
 func (f Fuse) check(v cluster.Verdict, quotas map[cluster.ID]cluster.Quota) error {
-	for alarm, member := range v.ActiveAlarms {
-		switch {
+	for alarm := range v.ActiveAlarms {
+		switch member := v.LabelOf(alarm.Member); {
 		case !f.Alarm:
 		case alarm.Member == cluster.NoMember:
 			return fmt.Errorf("alarm %s is active", alarm.Type)

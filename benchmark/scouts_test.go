@@ -13,6 +13,7 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
@@ -117,6 +118,17 @@ func TestAlarmStopsRunBehindBalancer(t *testing.T) {
 			t.Error(err)
 		}
 	})
+}
+
+// TestAlarmNamesMemberBehindProxy: without a member list, an alarm names its member by the plain ID.
+func TestAlarmNamesMemberBehindProxy(t *testing.T) {
+	const member cluster.ID = 0xfe781f05421115c
+	v := cluster.Verdict{StrayAlarms: []cluster.Alarm{{Member: member, Type: cluster.NoSpace}}}
+	addStatus(&v, &cluster.Status{MemberID: member})
+
+	if err := (Fuse{Alarm: true}).check(v, nil); err == nil || !strings.Contains(err.Error(), "member "+member.String()+":") {
+		t.Error(err)
+	}
 }
 
 // TestRunWarnsOfMembersItCannotProtect: the run goes ahead, because the members that it sees get the same writes.
