@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"testing"
+	"testing/iotest"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
@@ -72,6 +74,37 @@ func FuzzWatchReader(f *testing.F) {
 		truncated := len(sent) < len(whole) && bytes.HasPrefix(whole, sent)
 		if ended != (len(sent) == 0) || truncated && err == nil {
 			t.Errorf("%x gives %v", sent, err)
+		}
+	})
+}
+
+// FuzzWatchReaderAgreesWithProtobuf: a response that both decoders accept has the same changes and ends at the same
+// position, however the network cuts it up.
+func FuzzWatchReaderAgreesWithProtobuf(f *testing.F) {
+	long := &mvccpb.KeyValue{Key: bytes.Repeat([]byte("k"), maxWatchedKey+1), ModRevision: 7}
+	deletions, err := encode(&pb.WatchResponse{Events: []*mvccpb.Event{{Type: mvccpb.Event_DELETE, Kv: long, PrevKv: long}}})
+	etcdtest.OK(f, err)
+	f.Add(deletions)
+	f.Add(encodedChanges(f, 2, true))
+	f.Add(encodedChanges(f, 2, false))
+
+	f.Fuzz(func(t *testing.T, sent []byte) {
+		want := &pb.WatchResponse{}
+		if len(sent) > watchPartSize || decodeUpTo(bytes.NewReader(sent), want, len(sent)) != nil {
+			return
+		}
+		var reader watchReader
+		if err := reader.next(iotest.OneByteReader(bytes.NewReader(sent))); err != nil {
+			return
+		}
+
+		same := func(got, want *mvccpb.Event) bool {
+			key := want.GetKv().GetKey()
+			return got.Type == want.Type && got.GetKv().GetModRevision() == want.GetKv().GetModRevision() &&
+				bytes.Equal(got.GetKv().GetKey(), key[:min(len(key), maxWatchedKey)])
+		}
+		if got := reader.part; !slices.EqualFunc(got.Events, want.Events, same) || (Position{}).after(got) != (Position{}).after(want) {
+			t.Errorf("%x gives %v, want %v", sent, got, want)
 		}
 	})
 }
