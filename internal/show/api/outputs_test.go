@@ -31,7 +31,7 @@ func TestEveryOutputShowsRandomEvidence(t *testing.T) {
 }
 
 func TestSoakEveryOutputShowsRandomEvidence(t *testing.T) {
-	suite.Soak(t, "takes ten minutes")
+	suite.Soak(t, "takes four minutes")
 	showRandomEvidence(t, 20_000)
 }
 
