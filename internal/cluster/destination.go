@@ -44,8 +44,8 @@ type Sighting struct {
 	Company    Company
 	// Checks counts how often new connections have reached Member and nobody else.
 	Checks int
-	// Dedicated is true if such a check showed the address to be meant for Member: each voter has a configured
-	// address, and no other one leads to Member.
+	// Dedicated is true if the address is evidently meant for Member, whoever was there before. For example, each
+	// voter has a configured address, and no other one leads to Member.
 	Dedicated bool
 }
 

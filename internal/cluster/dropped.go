@@ -3,11 +3,9 @@ package cluster
 import "slices"
 
 // withDropped returns the answers together with the failures in Observation.Dropped that count against a member
-// of the main cluster. They do not count if anything shows the member to be running, or if a load balancer is
-// configured, since direct access to the members often ends when one is introduced.
+// of the main cluster. They do not count if the member has responded elsewhere.
 func withDropped(o Observation, main ID, list chosenList) []Answer {
-	isBalancer := func(a Answer) bool { return a.unattributable(list) }
-	if len(o.Dropped) == 0 || slices.ContainsFunc(o.Answers, isBalancer) {
+	if len(o.Dropped) == 0 {
 		return o.Answers
 	}
 

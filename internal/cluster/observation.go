@@ -22,7 +22,7 @@ type Observation struct {
 	// PartLists holds the member lists of endpoints that may belong to another part of a split cluster.
 	// They supply only names, so that the membership does not jump between the parts from round to round.
 	PartLists []MemberList
-	// Dropped holds the latest failures at the last addresses of members whose endpoint is no longer configured.
+	// Dropped holds the latest failures at the last addresses of members that have lost their endpoint.
 	// Each has the member in Wanted and Last.
 	Dropped []Answer
 	// Remembered is the last confirmed member list from an earlier round. It is used only to identify

@@ -55,16 +55,14 @@ func ConnectedPeers(before, after Digest) (peers []ID) {
 	return peers
 }
 
-// HeardPeers returns the peers from which a member has received messages between two digests. A leader hears all
+// HeardFrom reports whether a member has received messages from the peer between two digests. A leader hears all
 // running members. So does every member while there is no leader, because they all ask for votes.
-func HeardPeers(before, after Digest) (peers []ID) {
-	earlier := before.byPeer(DigestBytesFromPeer)
-	for peer, bytes := range after.byPeer(DigestBytesFromPeer) {
-		if CounterIncrease(earlier[peer], bytes).Or(0) > 0 {
-			peers = append(peers, peer)
-		}
+func HeardFrom(before, after Digest, peer ID) Opt[bool] {
+	bytes, known := CounterIncrease(before.byPeer(DigestBytesFromPeer)[peer], after.byPeer(DigestBytesFromPeer)[peer]).Get()
+	if !known {
+		return Opt[bool]{}
 	}
-	return peers
+	return Known(bytes > 0)
 }
 
 // PeerLinksOf returns the small part of a digest that the functions in this file read.

@@ -21,11 +21,12 @@ import (
 
 // dropStage is a monitored cluster of three, whose last member is about to lose its endpoint.
 type dropStage struct {
-	t      *testing.T
-	etcd   *fake.Cluster
-	last   *fake.Server
-	routes *simulated.Routes
-	fleet  *Fleet
+	t         *testing.T
+	etcd      *fake.Cluster
+	last      *fake.Server
+	routes    *simulated.Routes
+	fleet     *Fleet
+	discovers bool
 
 	dropped     atomic.Bool
 	credentials atomic.Int64 // requests with a password or a token that the last member got after it was dropped
@@ -46,13 +47,13 @@ const (
 )
 
 func newDropStage(t *testing.T, password bool, evidence peerEvidence) *dropStage {
-	s := &dropStage{t: t, etcd: fake.New(t, 3), routes: simulated.NewRoutes(t), fleet: New(Options{})}
+	s := &dropStage{t: t, etcd: fake.New(t, 3), routes: simulated.NewRoutes(t), fleet: New(Options{}), discovers: !password}
 	s.last = s.etcd.Server(2)
 	wanted := settings(t, map[string]*fake.Cluster{"red": s.etcd})
 	wanted.Schedule.MetricsInterval, wanted.Schedule.Digest = 10*time.Second, evidence != noMetrics
 	wanted.Schedule.Probe.Samples = 1
 	c := &wanted.Clusters[0]
-	c.Network, c.DiscoverMembers = s.routes, !password
+	c.Network, c.DiscoverMembers = s.routes, s.discovers
 
 	logins := &fake.Logins{}
 	if password {
@@ -136,6 +137,11 @@ func (s *dropStage) kill() {
 	s.last.Kill()
 }
 
+func (s *dropStage) restart() {
+	s.change(func() { s.dead = false })
+	s.last.Restart()
+}
+
 func (s *dropStage) freeze() {
 	s.change(func() { s.dead = true })
 	s.last.Freeze()
@@ -192,12 +198,60 @@ var dropStories = map[string]struct {
 		time.Sleep(15 * time.Minute)
 		s.wantDown(true)
 	}},
-	"it is dropped and dies later": {play: func(s *dropStage) {
+	"it is dropped and dies soon after": {play: func(s *dropStage) {
 		s.drop()
 		s.wantDown(false)
 		s.kill()
 		s.wait()
 		s.wantDown(true)
+	}},
+	"it is unlisted and dies much later": {needs: []peerEvidence{leaderMetrics}, play: func(s *dropStage) {
+		s.drop()
+		time.Sleep(15 * time.Minute)
+		s.kill()
+		s.wait()
+		s.wait()
+		s.wantDown(true)
+	}},
+	"it is unlisted, and our way to it is closed much later": {play: func(s *dropStage) {
+		if s.discovers {
+			return // It has responded at its advertised address, where it counts as down like any discovered member.
+		}
+		s.drop()
+		time.Sleep(15 * time.Minute)
+		s.redirect()
+		s.wait()
+		s.wantDown(false)
+	}},
+	"a load balancer is configured too": {needs: []peerEvidence{leaderMetrics}, play: func(s *dropStage) {
+		s.dieAndDrop()
+		s.configure(append(s.etcd.Endpoints()[:2], s.alias("balancer", s.etcd.Endpoints()[:2]...))...)
+		s.wantDown(true)
+	}},
+	"another member takes its address": {needs: []peerEvidence{leaderMetrics}, play: func(s *dropStage) {
+		s.dieAndDrop()
+		s.redirect(s.etcd.Endpoints()[1])
+		s.configure(s.etcd.Endpoints()[0], s.last.URL)
+		s.wait()
+		s.wantDown(true)
+	}},
+	"a virtual address leads to it too": {play: func(s *dropStage) {
+		virtual := s.alias("virtual", s.last.URL)
+		s.configure(append(s.etcd.Endpoints(), virtual)...)
+		s.wait()
+		s.kill()
+		s.alias("virtual", s.etcd.Endpoints()[0])
+		s.configure(append(s.etcd.Endpoints()[:2], virtual)...)
+		time.Sleep(10 * time.Minute)
+		s.wantDown(true)
+	}},
+	"it hangs, but still rejects a request without a token": {needs: []peerEvidence{leaderMetrics}, play: func(s *dropStage) {
+		s.dieAndDrop()
+		s.last.SetScript(fake.Script{Token: "required"})
+		s.last.Restart()
+		if !s.discovers { // Rounds take a rejection at an advertised address for a sign of life.
+			s.wantDown(true)
+		}
 	}},
 	"it loses power": {play: func(s *dropStage) {
 		s.freeze()
@@ -208,7 +262,7 @@ var dropStories = map[string]struct {
 	}},
 	"it returns without an endpoint": {play: func(s *dropStage) {
 		s.dieAndDrop()
-		s.last.Restart()
+		s.restart()
 		s.wait()
 		s.wantDown(false)
 	}},
@@ -221,7 +275,7 @@ var dropStories = map[string]struct {
 	"it returns at an address that we do not know": {play: func(s *dropStage) {
 		s.dieAndDrop()
 		s.redirect()
-		s.last.Restart()
+		s.restart()
 		s.change(func() {
 			s.editList = func(r *pb.MemberListResponse) { r.Members[2].ClientURLs = []string{"http://127.0.0.1:1"} }
 		})

@@ -73,31 +73,35 @@ func (l *peerLinks) peers(choose func(before, after cluster.Digest) []cluster.ID
 	return peers
 }
 
-// heard reports whether the member's peers show it to have been running after the given time.
+// heard reports whether the member has been running after the given time, according to its peers.
 //
-// Followers get no messages from each other. If the leader's metrics are not available, an open connection must
+// Followers get no messages from each other. Unless the leader has missed the member, an open connection must
 // therefore do.
-func (l *peerLinks) heard(member cluster.ID, since time.Time, hasQuorum bool) bool {
+func (l *peerLinks) heard(member cluster.ID, since time.Time, hasQuorum bool) cluster.Opt[bool] {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if time.Now().After(l.expires) {
-		return false
-	}
 
-	seesLeader, connected := false, false
+	missed, connected := false, false
 	for _, readings := range l.readings {
 		before, latest := readings[0].digest, readings[len(readings)-1].digest
-		seesLeader = seesLeader || before.Value(cluster.DigestIsLeader) == cluster.Known(1.0) && readings[0].longBefore(latest)
-		if !before.At.After(since) {
-			continue // The member may have failed since its last message.
+		isCurrent := before.At.After(since) && time.Now().Before(l.expires)
+		if !isCurrent || !readings[0].longBefore(latest) {
+			continue
 		}
 
-		if slices.Contains(cluster.HeardPeers(before, latest), member) {
-			return true
+		heard := cluster.HeardFrom(before, latest, member)
+		if cluster.IsTrue(heard) {
+			return heard
 		}
+		hearsAll := !hasQuorum || before.Value(cluster.DigestIsLeader) == cluster.Known(1.0)
+		missed = missed || heard.OK && hearsAll
 		connected = connected || slices.Contains(cluster.ConnectedPeers(before, latest), member)
 	}
-	return hasQuorum && !seesLeader && connected
+
+	if !missed && !connected {
+		return cluster.Opt[bool]{}
+	}
+	return cluster.Known(!missed)
 }
 
 // settled reports whether all readable metrics have been followed for long enough to show a peer's silence.

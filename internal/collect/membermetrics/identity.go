@@ -32,7 +32,8 @@ func (r *Reader) accept(s *source, e exposition, at time.Time) error {
 	isMember := len(r.members) == 0 || slices.Contains(r.members, e.member)
 	if s.anonymous && isMember {
 		// Each read is a check, because a URL that counts as a load balancer gets a new connection every time.
-		s.sightings = s.sightings.Add(cluster.Sighting{At: at, Member: cluster.Identity{Member: e.member}, Checks: 1})
+		s.sightings = s.sightings.Add(cluster.Sighting{At: at, Member: cluster.Identity{Member: e.member}, Checks: 1, Dedicated: s.mayChangeHands})
+		s.mayChangeHands = false
 		r.locate(s)
 	}
 
@@ -81,5 +82,6 @@ func (r *Reader) Expire() {
 	defer r.mu.Unlock()
 	for _, s := range r.sources {
 		s.separateConn, s.quotaChecked = false, time.Time{}
+		s.mayChangeHands = s.behind.Kind == cluster.OneMember
 	}
 }

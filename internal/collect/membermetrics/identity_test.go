@@ -17,21 +17,23 @@ import (
 )
 
 func TestMetricsURLCountsAsTheMemberBehindIt(t *testing.T) {
-	const fails, stranger = 0, 9
+	const fails, restart, stranger = 0, 8, 9
 	for name, c := range map[string]struct {
 		serves  []uint64
 		member  cluster.ID
 		failure string // part of its text
 	}{
-		"nobody has answered":        {serves: []uint64{fails}, failure: "404"},
-		"one member":                 {serves: []uint64{1, 1}, member: 1},
-		"failures keep the member":   {serves: append([]uint64{1}, make([]uint64, 20)...), member: 1, failure: "404"},
-		"a stranger":                 {serves: []uint64{stranger}, failure: "a different member"},
-		"a stranger after a member":  {serves: []uint64{1, stranger}, member: 1, failure: "a different member"},
-		"a load balancer":            {serves: []uint64{1, 2, 1}, failure: "several members"},
-		"a failing load balancer":    {serves: []uint64{1, 2, fails}, failure: "404"},
-		"four reads of a new member": {serves: []uint64{1, 2, 2, 2, 2}, failure: "several members"},
-		"five reads of a new member": {serves: []uint64{1, 2, 2, 2, 2, 2}, member: 2},
+		"nobody has answered":           {serves: []uint64{fails}, failure: "404"},
+		"one member":                    {serves: []uint64{1, 1}, member: 1},
+		"failures keep the member":      {serves: append([]uint64{1}, make([]uint64, 20)...), member: 1, failure: "404"},
+		"a stranger":                    {serves: []uint64{stranger}, failure: "a different member"},
+		"a stranger after a member":     {serves: []uint64{1, stranger}, member: 1, failure: "a different member"},
+		"a load balancer":               {serves: []uint64{1, 2, 1}, failure: "several members"},
+		"a failing load balancer":       {serves: []uint64{1, 2, fails}, failure: "404"},
+		"four reads of a new member":    {serves: []uint64{1, 2, 2, 2, 2}, failure: "several members"},
+		"five reads of a new member":    {serves: []uint64{1, 2, 2, 2, 2, 2}, member: 2},
+		"a new member after a restart":  {serves: []uint64{1, restart, 2}, member: 2},
+		"a load balancer and a restart": {serves: []uint64{1, 2, restart, 1}, failure: "several members"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulated.Run(t, func(t *testing.T) {
@@ -40,6 +42,10 @@ func TestMetricsURLCountsAsTheMemberBehindIt(t *testing.T) {
 				defer r.Close()
 				r.Follow([]Target{metricsPort(t, &port)}, []cluster.ID{1, 2})
 				for _, member := range c.serves {
+					if member == restart {
+						r.Expire()
+						continue
+					}
 					port.Store(member)
 					r.Refresh(t.Context(), Want{})
 				}

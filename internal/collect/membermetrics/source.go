@@ -46,18 +46,19 @@ type source struct {
 	began, ended time.Time     // of the latest request
 
 	// The Reader's mu guards what follows.
-	sightings    cluster.Sightings // empty unless anonymous
-	behind       cluster.Destination
-	control      etcd.Control
-	conn         *etcd.Conn // see Target
-	separateConn bool       // the metrics are not served over conn
-	latest       Metrics    // zero before the first attempt to read a digest
-	wanted       time.Time  // when the digest in latest was asked for, which is before its request had a slot
-	read         time.Time  // when the digest in latest was read to its end
-	failed       time.Time  // when a request last failed
-	quotaChecked time.Time  // when the metrics were last read, or asked for because of the quota
-	unanswered   time.Time  // when the first request after the latest digest began; zero if none has
-	pace         pace
+	sightings      cluster.Sightings // empty unless anonymous
+	behind         cluster.Destination
+	mayChangeHands bool // members have restarted since the last sighting
+	control        etcd.Control
+	conn           *etcd.Conn // see Target
+	separateConn   bool       // the metrics are not served over conn
+	latest         Metrics    // zero before the first attempt to read a digest
+	wanted         time.Time  // when the digest in latest was asked for, which is before its request had a slot
+	read           time.Time  // when the digest in latest was read to its end
+	failed         time.Time  // when a request last failed
+	quotaChecked   time.Time  // when the metrics were last read, or asked for because of the quota
+	unanswered     time.Time  // when the first request after the latest digest began; zero if none has
+	pace           pace
 }
 
 // newSource creates the source of a target.

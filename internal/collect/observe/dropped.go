@@ -18,16 +18,25 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// lastAddress is the configured endpoint that led to a member most recently. The observer's mu guards it.
+// dropGrace is how long a member that is shutting down may outlive its endpoint. One that responds for longer
+// was unlisted on purpose, and our way to it may be closed next.
+const dropGrace = 5 * time.Minute
+
+// lastAddress is what we know about a configured endpoint that has led to a member. The observer's mu guards it.
 type lastAddress struct {
-	url        string
-	clientURLs []string        // as the member advertised them at that time
-	failure    *cluster.Answer // of the latest attempt; nil if the member may be running
+	cluster      cluster.ID
+	clientURLs   []string  // as the member advertised them
+	configuredAt time.Time // when a round last used the endpoint for the member
+	taken        bool      // the endpoint is still configured, but leads elsewhere
+
+	failure *cluster.Answer // the latest one, unless the member has identified itself since
 	// downSince is when the endpoint began to fail. It is zero unless it was still configured then.
 	downSince time.Time
+	// doubtful is true if the failure counts only with the confirmation of the member's peers.
+	doubtful bool
 
-	checking  bool // a background check is in progress
-	checkedAt time.Time
+	checking              bool // a background check is in progress
+	checkedAt, answeredAt time.Time
 }
 
 // isDown reports whether nobody responded at the endpoint.
@@ -35,108 +44,120 @@ func isDown(a cluster.Answer) bool {
 	return a.StatusFailure != nil && a.StatusFailure.Reason.Down() && !a.Answered()
 }
 
-// rememberAddress updates the last address of the member behind an endpoint, with the responses in the round
-// that began at the given time. The caller must hold o.mu.
-func (o *Observer) rememberAddress(e *endpoint, a cluster.Answer, at time.Time) {
-	isHere := func(_ cluster.Identity, last *lastAddress) bool { return last.url == e.URL }
+// ownerOf returns the member against which a failure at the endpoint counts, or the zero value. The caller must
+// hold o.mu.
+func (o *Observer) ownerOf(e *endpoint) cluster.Identity {
 	behind := e.destination()
-	id := behind.Member
-	switch behind.Kind {
-	case cluster.OneMember:
-	case cluster.SeveralMembers:
-		maps.DeleteFunc(o.lastAddresses, isHere)
-		return
-	case cluster.UnknownDestination: // The member may have been down since before we started.
-		id = cluster.Identity{Cluster: o.peersCluster, Member: cluster.Advertiser(o.peers, e.URL)}
+	if behind.Kind == cluster.UnknownDestination { // The member may have been down since before we started.
+		return cluster.Identity{Cluster: o.peersCluster, Member: cluster.Advertiser(o.peers, e.URL)}
 	}
+	return behind.Member
+}
 
-	last, responded := o.lastAddresses[id], a.Identity() == id
-	switch {
-	case id.Member == 0:
-		return
-	case e.Advertised:
-		if responded { // Rounds will ask there for as long as the member advertises it.
-			delete(o.lastAddresses, id)
+// rememberAddress records an endpoint's responses in the round that began at the given time. The caller must
+// hold o.mu.
+func (o *Observer) rememberAddress(e *endpoint, a cluster.Answer, at time.Time) {
+	owner := o.ownerOf(e)
+	for key, last := range o.lastAddresses {
+		hasWorkingEndpoint := key.member == owner.Member && a.Identity() == owner
+		changedHands := key.member != owner.Member && key.url == e.URL && !e.Advertised
+		switch {
+		case hasWorkingEndpoint && o.isDropped(key, last), changedHands && last.failure == nil:
+			delete(o.lastAddresses, key)
+		case changedHands:
+			last.taken, last.doubtful = true, true
 		}
-		return
-	case last == nil, last.url != e.URL && responded:
-		maps.DeleteFunc(o.lastAddresses, isHere) // An address belongs to one member at a time.
-		last = &lastAddress{url: e.URL}
-		o.lastAddresses[id] = last
-	case last.url != e.URL:
-		return
 	}
 
-	last.clientURLs = cluster.FindMember(o.peers, id.Member).ClientURLs
-	switch {
-	case !isDown(a):
-		last.failure, last.downSince = nil, time.Time{}
-	case last.failure == nil:
-		last.failure, last.downSince = new(a), at
-	default:
-		last.failure = new(a)
+	key := memberURL{owner.Member, e.URL}
+	isNew := o.lastAddresses[key] == nil
+	if e.Advertised || owner.Member == 0 || isNew && len(o.lastAddresses) >= maxMembers {
+		return
+	}
+	if isNew {
+		o.lastAddresses[key] = &lastAddress{}
+	}
+
+	last := o.lastAddresses[key]
+	downSince := cmp.Or(last.downSince, at)
+	*last = lastAddress{cluster: owner.Cluster, clientURLs: cluster.FindMember(o.peers, owner.Member).ClientURLs, configuredAt: at}
+	if isDown(a) {
+		last.failure, last.downSince = new(a), downSince
 	}
 }
 
 // forgetLastAddresses forgets the members that have left the confirmed member list, and those that have since
 // advertised other URLs, for which they must have been running elsewhere. The caller must hold o.mu.
 func (o *Observer) forgetLastAddresses() {
-	maps.DeleteFunc(o.lastAddresses, func(id cluster.Identity, last *lastAddress) bool {
-		listed := cluster.FindMember(o.list, id.Member)
-		return id.Cluster != o.peersCluster || listed.ID == 0 || !slices.Equal(listed.ClientURLs, last.clientURLs)
+	maps.DeleteFunc(o.lastAddresses, func(key memberURL, last *lastAddress) bool {
+		listed := cluster.FindMember(o.list, key.member)
+		return last.cluster != o.peersCluster || listed.ID == 0 || !slices.Equal(listed.ClientURLs, last.clientURLs)
 	})
 }
 
-// isDropped reports whether the address is no longer configured. The caller must hold o.mu.
-func (o *Observer) isDropped(last *lastAddress) bool {
-	return !slices.ContainsFunc(o.endpoints, func(e *endpoint) bool { return !e.Advertised && e.URL == last.url })
+// isDropped reports whether rounds no longer ask for the member at the address. The caller must hold o.mu.
+func (o *Observer) isDropped(key memberURL, last *lastAddress) bool {
+	return last.taken || !slices.ContainsFunc(o.endpoints, func(e *endpoint) bool { return !e.Advertised && e.URL == key.url })
 }
 
-// droppedAnswers returns the latest failures at dropped addresses, for cluster.Observation.Dropped. It omits the
-// members that their peers still hear, since only our way to them has closed. The caller must hold o.mu.
+// droppedAnswers returns the failures for cluster.Observation.Dropped. The caller must hold o.mu.
 func (o *Observer) droppedAnswers() (answers []cluster.Answer) {
-	for id, last := range o.lastAddresses {
-		if last.failure == nil || !o.isDropped(last) {
-			continue
-		}
-		if heard := o.opts.HeardByPeers; heard != nil && heard(id.Member, last.downSince, o.hasQuorum) {
+	for key, last := range o.lastAddresses {
+		if last.failure == nil || !o.isDropped(key, last) || o.mayBeRunning(key.member, last) {
 			continue
 		}
 
 		answers = append(answers, cluster.Answer{
-			Endpoint: last.url, Wanted: id.Member, Last: id, Reached: true,
+			Endpoint: key.url, Wanted: key.member, Last: cluster.Identity{Cluster: last.cluster, Member: key.member}, Reached: true,
 			StatusFailure: last.failure.StatusFailure, Read: last.failure.Read,
 		})
 	}
 
-	slices.SortFunc(answers, func(a, b cluster.Answer) int { return cmp.Compare(a.Wanted, b.Wanted) })
+	slices.SortFunc(answers, func(a, b cluster.Answer) int {
+		return cmp.Or(cmp.Compare(a.Wanted, b.Wanted), cmp.Compare(a.Endpoint, b.Endpoint))
+	})
 	return answers
+}
+
+// mayBeRunning reports whether the failure at a dropped address may mean only that our way to the member has
+// closed. Its peers know best. Without them, a load balancer is a reason for doubt, because direct access often
+// ends when one is introduced. The caller must hold o.mu.
+func (o *Observer) mayBeRunning(member cluster.ID, last *lastAddress) bool {
+	var heard cluster.Opt[bool]
+	if o.opts.HeardByPeers != nil {
+		heard = o.opts.HeardByPeers(member, last.downSince, o.hasQuorum)
+	}
+
+	hasBalancer := slices.ContainsFunc(o.endpoints, func(e *endpoint) bool { return e.destination().Kind == cluster.SeveralMembers })
+	return heard.Or(last.doubtful || hasBalancer)
 }
 
 // checkDroppedAddresses starts the checks that are due. They run in the background, because an address that has
 // been closed for good would otherwise delay every scrape. The caller must hold o.mu.
 func (o *Observer) checkDroppedAddresses() {
-	for id, last := range o.lastAddresses {
-		if last.checking || time.Since(last.checkedAt) < searchInterval || !o.isDropped(last) {
-			continue
+	for key, last := range o.lastAddresses {
+		isDue := !last.checking && time.Since(last.checkedAt) >= searchInterval
+		if isDue && !last.taken && o.isDropped(key, last) {
+			last.checking = o.background.Go(func() { o.checkDroppedAddress(key, last) })
 		}
-		last.checking = o.background.Go(func() { o.checkDroppedAddress(id, last) })
 	}
 }
 
-func (o *Observer) checkDroppedAddress(id cluster.Identity, last *lastAddress) {
-	a, err := o.askWithoutLogin(last.url)
+func (o *Observer) checkDroppedAddress(key memberURL, last *lastAddress) {
+	a, err := o.askWithoutLogin(key.url)
 
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	last.checking, last.checkedAt = false, time.Now()
 	switch {
 	case err != nil:
-		o.opts.Logger.Warn("failed to check a member's last address", "cluster", o.opts.Cluster.Name, "endpoint", last.url, "err", err)
+		o.opts.Logger.Warn("failed to check a member's last address", "cluster", o.opts.Cluster.Name, "endpoint", key.url, "err", err)
 	case isDown(a):
-		last.failure = &a
-	case a.Status == nil, a.Identity() == id: // Another server at the address would say nothing new about the member.
-		last.failure, last.downSince = nil, time.Time{}
+		last.failure, last.doubtful = &a, last.answeredAt.Sub(last.configuredAt) > dropGrace
+	case a.Status == nil: // A rejection may come from a stranger, or from a member whose disk hangs.
+		last.answeredAt, last.doubtful = time.Now(), true
+	case a.Identity() == cluster.Identity{Cluster: last.cluster, Member: key.member}:
+		last.answeredAt, last.failure, last.downSince = time.Now(), nil, time.Time{}
 	}
 }
 

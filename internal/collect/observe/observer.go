@@ -35,9 +35,9 @@ type Options struct {
 	Vantage cluster.Vantage
 	// Disconnected, if set, supplies cluster.Observation.Disconnected. It must not call the Observer.
 	Disconnected func() []cluster.ID
-	// HeardByPeers, if set, reports whether the other members' metrics show a member to have been running after
-	// the given time. It must not call the Observer.
-	HeardByPeers func(member cluster.ID, since time.Time, hasQuorum bool) bool
+	// HeardByPeers, if set, reports whether a member has been running after the given time, according to the
+	// other members' metrics. It must not call the Observer.
+	HeardByPeers func(member cluster.ID, since time.Time, hasQuorum bool) cluster.Opt[bool]
 
 	// OnRound, if set, is called once at the end of each round, before the
 	// callers that wait for the round continue. Rounds may overlap. Those that Close interrupts are left out.
@@ -103,10 +103,10 @@ type Observer struct {
 
 	mu            sync.Mutex // guards the fields below
 	endpoints     []*endpoint
-	searches      map[memberURL]searchState         // advertised URLs that were tried, with the result
-	lastAddresses map[cluster.Identity]*lastAddress // see dropped.go
-	list          []cluster.ListedMember            // the last member list from a member with a quorum
-	listedAt      time.Time                         // the start of the round that fetched that list
+	searches      map[memberURL]searchState  // advertised URLs that were tried, with the result
+	lastAddresses map[memberURL]*lastAddress // see dropped.go
+	list          []cluster.ListedMember     // the last member list from a member with a quorum
+	listedAt      time.Time                  // the start of the round that fetched that list
 	// peers is the member list from which peer URLs are taken. It may come from a member without a
 	// quorum until a better list is available.
 	peers        []cluster.ListedMember
@@ -135,7 +135,7 @@ func New(opts Options) (*Observer, error) {
 	if err != nil {
 		return nil, err
 	}
-	o := &Observer{opts: opts, dialer: dialer, searches: map[memberURL]searchState{}, lastAddresses: map[cluster.Identity]*lastAddress{}}
+	o := &Observer{opts: opts, dialer: dialer, searches: map[memberURL]searchState{}, lastAddresses: map[memberURL]*lastAddress{}}
 	o.ctx, o.cancel = context.WithCancel(context.Background())
 	o.rounds.start = o.startRound
 	o.rounds.grace = roundGrace
