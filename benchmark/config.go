@@ -100,6 +100,8 @@ type Config struct {
 	MaxErrorRate float64
 
 	Logger *slog.Logger
+	// QuietPreflight keeps the warnings in Report.Warnings out of the log.
+	QuietPreflight bool
 	// Progress, if set, is called once a second from one goroutine.
 	Progress func(Progress)
 	// Ready, if set, is called when the measurement begins.

@@ -16,12 +16,13 @@ import (
 // observer monitors the cluster under test. It tracks the leader and the usable endpoints, and
 // stops the run if it is unsafe to continue.
 type observer struct {
-	c      Config
-	source *observe.Observer
-	reader *membermetrics.Reader
-	scouts *scouts       // used by the preflight check, and then by monitor
-	wake   chan struct{} // makes monitor poll the cluster immediately
-	budget *quotaBudget
+	c        Config
+	source   *observe.Observer
+	reader   *membermetrics.Reader
+	scouts   *scouts       // used by the preflight check, and then by monitor
+	wake     chan struct{} // makes monitor poll the cluster immediately
+	budget   *quotaBudget
+	warnings []string // of the preflight check
 
 	mu      sync.Mutex       // guards the fields below
 	answers []cluster.Answer // each endpoint's response to the latest poll

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -46,9 +47,17 @@ func (o *observer) chooseEndpoints() {
 	o.initialEndpoints = all
 
 	if len(wanted) == 0 && len(o.proxies) > 0 {
-		o.c.Logger.Warn("the endpoint mode cannot work through a proxy, so the benchmark uses all endpoints; pass the members' own addresses in --endpoints",
-			"mode", o.c.EndpointMode, "proxies", strings.Join(o.proxies, ","))
+		o.warn("the endpoint mode cannot work through a proxy, so the benchmark uses all endpoints; pass the members' own addresses in --endpoints",
+			"proxies", strings.Join(o.proxies, ","))
 		o.c.EndpointMode = AllEndpoints
+	}
+}
+
+// warn notes a limit of the run for its report, and logs it unless that is turned off.
+func (o *observer) warn(message, key, value string) {
+	o.warnings = append(o.warnings, fmt.Sprintf("%s (%s: %s)", message, key, value))
+	if !o.c.QuietPreflight {
+		o.c.Logger.Warn(message, key, value)
 	}
 }
 
@@ -108,15 +117,15 @@ func (o *observer) checkFuse(ctx context.Context, check sizeCheck, round observe
 // warnOfUnprotectedMembers says which databases the fuse cannot keep below their quota.
 func (o *observer) warnOfUnprotectedMembers(v cluster.Verdict, quotas map[cluster.ID]cluster.Quota) {
 	if len(v.List) == 0 {
-		o.c.Logger.Warn("the member list is not available, so the benchmark could fill the database of a member that it does not see; pass the members' own addresses in --endpoints",
-			"members_seen", len(v.Members))
+		o.warn("the member list is not available, so the benchmark could fill the database of a member that it does not see; pass the members' own addresses in --endpoints",
+			"members_seen", strconv.Itoa(len(v.Members)))
 	}
 	if labels := unseenMembers(v); len(labels) > 0 {
-		o.c.Logger.Warn("the database size of some members is unknown, so the benchmark could fill their databases; add their addresses to --endpoints",
+		o.warn("the database size of some members is unknown, so the benchmark could fill their databases; add their addresses to --endpoints",
 			"members", strings.Join(labels, ","))
 	}
 	if labels := membersWithUnknownQuota(v, quotas); len(labels) > 0 {
-		o.c.Logger.Warn("the quota of some members is unknown, so the benchmark could fill their databases; set db_quota_bytes (--db-quota-bytes)",
+		o.warn("the quota of some members is unknown, so the benchmark could fill their databases; set db_quota_bytes (--db-quota-bytes)",
 			"members", strings.Join(labels, ","))
 	}
 }

@@ -39,6 +39,8 @@ type Report struct {
 	Interrupted bool   `json:"interrupted"`
 	Stopped     string `json:"stopped,omitempty"` // why the run ended early
 	Leftover    string `json:"leftover,omitempty"`
+	// Warnings says what the run could not protect or do as asked, as far as that was known at its start.
+	Warnings []string `json:"warnings,omitempty"`
 
 	Operations Operations `json:"operations"`
 	Throughput float64    `json:"throughput_ops_per_second"` // counts only successful operations

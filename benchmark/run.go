@@ -89,6 +89,7 @@ func execute(ctx context.Context, c Config, e rpc.Engine, selfCheck bool, measur
 	r.goroutines.Go(func() { o.monitor(monitorCtx, r.driver) })
 	report, err := measure(r)
 	stopMonitor()
+	report.Warnings = o.warnings
 	report.Interrupted = ctx.Err() != nil && report.Schema != ""
 
 	r.c.progress(Progress{Phase: "clean up", P99: math.NaN(), Left: -1})

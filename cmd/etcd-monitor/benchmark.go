@@ -175,7 +175,7 @@ func (f *benchmarkFlags) run(ctx context.Context, kind string, stdout, stderr io
 
 	bar := newProgress(stderr, f.quiet)
 	if f.format == "json" && sharesStream(stdout, stderr) {
-		bar.log = io.Discard // A line of text would make the report invalid JSON.
+		bar.log, c.QuietPreflight = io.Discard, true // A line of text would make the report invalid JSON.
 	}
 	c.Progress = bar.show
 	var report benchmark.Report

@@ -82,3 +82,22 @@ func TestProgressMessagesStayOutOfJSONReport(t *testing.T) {
 		}
 	}
 }
+
+// Without discovery, the run cannot watch the other members' databases, and warns of that.
+func TestWarningsKeepMergedJSONReportValid(t *testing.T) {
+	suite.Integration(t)
+	c := etcdtest.New(t, etcdtest.Options{LogLevel: "error"})
+	args := strings.Fields("benchmark write --format=json --rate=20 --duration=1s --no-discover-members --endpoints=" + c.Member(0).Endpoint())
+	merged, err := os.Create(filepath.Join(t.TempDir(), "merged"))
+	etcdtest.OK(t, err)
+	defer merged.Close()
+
+	code := runContext(t.Context(), args, merged, merged)
+	text, err := os.ReadFile(merged.Name())
+	etcdtest.OK(t, err)
+
+	var report benchmark.Report
+	if err := json.Unmarshal(text, &report); err != nil || code != cli.ExitOK || len(report.Warnings) != 1 {
+		t.Errorf("exit code %d, error %v, warnings %q:\n%.500s", code, err, report.Warnings, text)
+	}
+}
