@@ -8,11 +8,8 @@ import (
 
 // Judge interprets an observation. It is pure: the same observation always gives the
 // same verdict, whatever the order of the configured endpoints.
-func Judge(o Observation) Verdict { return JudgeWithConnected(o, nil) }
-
-// JudgeWithConnected is like [Judge], but also takes the result of [ConnectedPeers] for the responding members.
-func JudgeWithConnected(o Observation, connected []ID) Verdict {
-	o.Answers = applyVantage(o, connected)
+func Judge(o Observation) Verdict {
+	o.Answers = applyVantage(o)
 	o.Answers = applyDisconnected(o)
 	o.Answers = identifyAnswers(o)
 	main, ids := mainCluster(o.Answers, o.Rivals)

@@ -34,6 +34,8 @@ type Observation struct {
 	Vantage Vantage
 	// Disconnected lists the members that a peer has lost, according to that peer's metrics.
 	Disconnected []ID
+	// Connected lists the members that a peer has not lost. See ConnectedPeers.
+	Connected []ID
 }
 
 // Answer holds one endpoint's responses in one pass of a round. If Status and StatusFailure are

@@ -33,13 +33,13 @@ const (
 //
 // Many firewalls open the client port only to certain hosts, so silence counts only if the responding
 // members miss their peers too. A read that times out does not show that, because the cluster may merely be slow.
-func applyVantage(o Observation, connected []ID) []Answer {
+func applyVantage(o Observation) []Answer {
 	if o.Vantage == FromAnywhere {
 		return o.Answers
 	}
 	hasQuorum := slices.ContainsFunc(o.Answers, func(a Answer) bool { return a.Read.Confirmed() })
 	readsFail := !hasQuorum && o.Vantage != OnUnverifiedMemberHost && slices.ContainsFunc(o.Answers, respondsWithoutQuorum)
-	peersMissed := readsFail && !anyHasLeader(o.Answers) && !behindFirewall(o.Answers, connected)
+	peersMissed := readsFail && !anyHasLeader(o.Answers) && !behindFirewall(o.Answers, o.Connected)
 
 	refuses := func(a Answer) bool {
 		return hasQuorum && !a.Configured && refusesEverywhere(o.Answers, a.Wanted) && !advertisesOurHost(o, a.Wanted)

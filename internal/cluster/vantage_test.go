@@ -27,9 +27,9 @@ func TestSilentPeerIsDownOnlyIfClusterCannotMerelyBeSlow(t *testing.T) {
 		"nothing listens since a moment": {local: slowLeader, peers: silent(ReasonRefused), wantDown: true},
 	} {
 		o := three.round(append([]reply{test.local}, test.peers...)...).Observation
-		o.Vantage = OnDefaultMemberHost
+		o.Vantage, o.Connected = OnDefaultMemberHost, test.connected
 
-		v := JudgeWithConnected(o, test.connected)
+		v := Judge(o)
 		if up := v.Member(m3).Up; IsFalse(up) != test.wantDown || IsTrue(up) {
 			t.Errorf("%s: want m3 to be down: %t\n%s", name, test.wantDown, text(v))
 		}

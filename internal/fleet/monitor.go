@@ -107,7 +107,7 @@ func (f *Fleet) newMonitor(cfg config.Cluster, history config.History) (*monitor
 		LocalTimeout: o.LocalTimeout, LinearizableTimeout: o.LinearizableTimeout, HeardByPeers: m.links.heard,
 	}
 	if o.UsePeerLinks {
-		options.Disconnected = m.links.disconnected
+		options.PeerLinks = m.links.peers
 	}
 	observer, err := observe.New(options)
 	if err != nil {

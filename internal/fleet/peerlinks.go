@@ -54,11 +54,8 @@ func (l *peerLinks) record(digests map[cluster.ID]cluster.Digest, fetchInterval 
 	l.readings, l.expires = next, time.Now().Add(3*fetchInterval)
 }
 
-// disconnected returns the peers that any member has lost.
-func (l *peerLinks) disconnected() []cluster.ID { return l.peers(cluster.DisconnectedPeers) }
-
-// peers returns the peers that choose finds in any member's readings.
-func (l *peerLinks) peers(choose func(before, after cluster.Digest) []cluster.ID) (peers []cluster.ID) {
+// peers returns the peers that any member is connected to, and those that any member has lost.
+func (l *peerLinks) peers() (connected, disconnected []cluster.ID) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
@@ -68,9 +65,10 @@ func (l *peerLinks) peers(choose func(before, after cluster.Digest) []cluster.ID
 		if readings[0].longBefore(latest) {
 			before = readings[0].digest
 		}
-		peers = append(peers, choose(before, latest)...)
+		connected = append(connected, cluster.ConnectedPeers(before, latest)...)
+		disconnected = append(disconnected, cluster.DisconnectedPeers(before, latest)...)
 	}
-	return peers
+	return connected, disconnected
 }
 
 // heard reports whether the member has been running after the given time, according to its peers.
@@ -132,8 +130,8 @@ func (m *monitor) observeWithPeerLinks(ctx context.Context) cluster.Verdict {
 		background.Sleep(ctx, pollInterval)
 	}
 
-	round.Disconnected = m.links.disconnected()
-	return cluster.JudgeWithConnected(round.Observation, m.links.peers(cluster.ConnectedPeers))
+	round.Connected, round.Disconnected = m.links.peers()
+	return cluster.Judge(round.Observation)
 }
 
 // hasUnreachedMember reports whether requests have failed at the address of a member that we have never reached.

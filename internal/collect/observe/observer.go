@@ -33,8 +33,8 @@ type Options struct {
 	Cluster config.Cluster
 	Logger  *slog.Logger
 	Vantage cluster.Vantage
-	// Disconnected, if set, supplies cluster.Observation.Disconnected. It must not call the Observer.
-	Disconnected func() []cluster.ID
+	// PeerLinks, if set, supplies Connected and Disconnected in cluster.Observation. It must not call the Observer.
+	PeerLinks func() (connected, disconnected []cluster.ID)
 	// HeardByPeers, if set, reports whether a member has been running after the given time, according to the
 	// other members' metrics. It must not call the Observer.
 	HeardByPeers func(member cluster.ID, since time.Time, hasQuorum bool) cluster.Opt[bool]
@@ -56,7 +56,7 @@ type Options struct {
 
 // judgesUnreached reports whether a failure can count against a member that has never responded.
 func (o *Options) judgesUnreached() bool {
-	return o.Vantage != cluster.FromAnywhere || o.Disconnected != nil
+	return o.Vantage != cluster.FromAnywhere || o.PeerLinks != nil
 }
 
 // newDialer returns a dialer with the files and credentials of c.

@@ -283,8 +283,8 @@ func (r *round) observation() cluster.Observation {
 		Lists: slices.Clone(r.lists), PartLists: slices.Clone(r.partLists), Dropped: r.dropped,
 		Remembered: r.prevMembers, Rivals: r.conflictingIDs, Vantage: r.observer.opts.Vantage,
 	}
-	if disconnected := r.observer.opts.Disconnected; disconnected != nil {
-		obs.Disconnected = disconnected()
+	if peerLinks := r.observer.opts.PeerLinks; peerLinks != nil {
+		obs.Connected, obs.Disconnected = peerLinks()
 	}
 	for _, q := range r.queries {
 		if !q.checkOnly {
