@@ -48,7 +48,7 @@ func (o *observer) chooseEndpoints() {
 
 	if len(wanted) == 0 && len(o.proxies) > 0 {
 		o.warn("the endpoint mode cannot work through a proxy, so the benchmark uses all endpoints; pass the members' own addresses in --endpoints",
-			"proxies", strings.Join(o.proxies, ","))
+			"mode", o.c.EndpointMode)
 		o.c.EndpointMode = AllEndpoints
 	}
 }
