@@ -57,7 +57,7 @@ func (o *observer) chooseEndpoints() {
 func (o *observer) warn(message, key, value string) {
 	o.warnings = append(o.warnings, fmt.Sprintf("%s (%s: %s)", message, key, value))
 	if !o.c.QuietPreflight {
-		o.c.Logger.Warn(message, key, value)
+		o.c.Logger.Warn(message, key, value) //nolint:sloglint // Every caller passes constants.
 	}
 }
 
