@@ -18,7 +18,8 @@ func QuorumSize(voters int) int { return voters/2 + 1 }
 //
 // If we have never reached a voter at its advertised address, its read also counts as failed, provided that
 // some other advertised address is reachable from here. Without this rule, restarting etcd-monitor during an
-// outage would change the quorum's state from lost to unknown.
+// outage would change the quorum's state from lost to unknown. It also counts on a member's host if no voter
+// that responds has a leader, even if a firewall hides which of the others are down.
 func quorum(o Observation, main ID, r roster, list chosenList) (Opt[bool], Unknown) {
 	if anyReadConfirmed(o.Answers, main) {
 		return Known(true), ""
@@ -36,10 +37,10 @@ func quorum(o Observation, main ID, r roster, list chosenList) (Opt[bool], Unkno
 	if list.DroppedVoters > 0 {
 		reasons = append(reasons, UnknownUnconfigured)
 	}
-	routable := advertisedURLsReachable(o, list)
+	silenceCounts := advertisedURLsReachable(o, list) || readsFailOnHost(o) && !anyHasLeader(o.Answers)
 	for _, e := range r.entries {
 		isListedVoter := e.listed && !e.learner
-		readPresumedFailed := e.neverReached && len(e.answers) == 0 && routable
+		readPresumedFailed := e.neverReached && len(e.answers) == 0 && silenceCounts
 		if !isListedVoter || readPresumedFailed {
 			continue
 		}

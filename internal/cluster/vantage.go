@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"net/netip"
 	"net/url"
 	"slices"
@@ -38,7 +39,7 @@ func applyVantage(o Observation) []Answer {
 		return o.Answers
 	}
 	hasQuorum := slices.ContainsFunc(o.Answers, func(a Answer) bool { return a.Read.Confirmed() })
-	readsFail := !hasQuorum && o.Vantage != OnUnverifiedMemberHost && slices.ContainsFunc(o.Answers, respondsWithoutQuorum)
+	readsFail := readsFailOnHost(o)
 	peersMissed := readsFail && !anyHasLeader(o.Answers) && !behindFirewall(o.Answers, o.Connected)
 
 	refuses := func(a Answer) bool {
@@ -68,6 +69,14 @@ func applyVantage(o Observation) []Answer {
 	return answers
 }
 
+// readsFailOnHost reports whether we are on the host of one of this cluster's members, and voters respond, but
+// none of them serves a read.
+func readsFailOnHost(o Observation) bool {
+	onHost := o.Vantage == OnDefaultMemberHost || o.Vantage == OnMemberHost
+	hasQuorum := slices.ContainsFunc(o.Answers, func(a Answer) bool { return a.Read.Confirmed() })
+	return onHost && !hasQuorum && slices.ContainsFunc(o.Answers, respondsWithoutQuorum)
+}
+
 // respondsWithoutQuorum reports whether a voter returned its Status, but did not serve the read in time.
 func respondsWithoutQuorum(a Answer) bool { return a.Status != nil && a.Read.suggestsQuorumLoss() }
 
@@ -80,7 +89,9 @@ func anyHasLeader(answers []Answer) bool {
 // behindFirewall reports whether peers are connected, but none of them responds to us. At least one of them is
 // then running, so silence says nothing about any of them.
 func behindFirewall(answers []Answer, connected []ID) bool {
-	isConnectedPeer := func(a Answer) bool { return slices.Contains(connected, a.Identity().Member) }
+	isConnectedPeer := func(a Answer) bool {
+		return a.Answered() && slices.Contains(connected, cmp.Or(a.Identity().Member, a.Wanted))
+	}
 	return len(connected) > 0 && !slices.ContainsFunc(answers, isConnectedPeer)
 }
 

@@ -35,3 +35,24 @@ func TestSilentPeerIsDownOnlyIfClusterCannotMerelyBeSlow(t *testing.T) {
 		}
 	}
 }
+
+// Behind a firewall, nobody may be known to be down. A member without a leader still shows that the quorum is lost.
+func TestQuorumLossIsSeenFromHostBehindFirewall(t *testing.T) {
+	for name, test := range map[string]struct {
+		local                   reply
+		connected, disconnected []ID
+		want                    Opt[bool]
+	}{
+		"three were killed": {local: up(m1).leaderless(2), connected: []ID{m2}, disconnected: []ID{m3, m4, m5}, want: Known(false)},
+		"three lost power":  {local: up(m1).leaderless(2), connected: []ID{m2, m3, m4, m5}, want: Known(false)},
+		"all are slow":      {local: up(m1).leads(2).hangs(), connected: []ID{m2, m3, m4, m5}},
+	} {
+		o := five.round(test.local, frozen(m2).discovered(), frozen(m3).discovered(), frozen(m4).discovered(), frozen(m5).discovered()).Observation
+		o.Vantage, o.Connected, o.Disconnected = OnDefaultMemberHost, test.connected, test.disconnected
+		o.Answers[0].Endpoint, o.Lists[0].Endpoint = "http://localhost:2379", "http://localhost:2379"
+
+		if v := Judge(o); v.HasQuorum != test.want || v.Member(m2).Up.OK {
+			t.Errorf("%s: want the quorum to be %v, and m2 to be unknown:\n%s", name, test.want, text(v))
+		}
+	}
+}
