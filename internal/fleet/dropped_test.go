@@ -31,10 +31,10 @@ type dropStage struct {
 	dropped     atomic.Bool
 	credentials atomic.Int64 // requests with a password or a token that the last member got after it was dropped
 
-	mu          sync.Mutex // guards the fields below
-	editList    func(*pb.MemberListResponse)
-	dead        bool
-	bytesOfLast int // that its peers have received
+	mu                         sync.Mutex // guards the fields below
+	editList                   func(*pb.MemberListResponse)
+	dead, secondDead           bool
+	bytesOfLast, bytesOfSecond int // that the first member has received
 }
 
 // peerEvidence is what the members' metrics say about their peers.
@@ -94,14 +94,18 @@ func (s *dropStage) renderMetrics(evidence peerEvidence) {
 	if evidence == leaderMetrics && !s.dead {
 		s.bytesOfLast++
 	}
+	if !s.secondDead {
+		s.bytesOfSecond++
+	}
 
 	const text = `etcd_server_is_leader %d
 etcd_network_active_peers{Remote="%x"} 1
 etcd_network_peer_received_bytes_total{From="%[2]x"} %d
 etcd_network_peer_received_bytes_total{From="0"} %d
+etcd_network_peer_received_bytes_total{From="a001"} %d
 `
-	heartbeats := time.Now().Unix()
-	s.etcd.SetMetricsText(fmt.Sprintf(text, leads, s.last.ID, s.bytesOfLast, heartbeats))
+	heartbeats := time.Now().Unix() // Those of the connections always arrive.
+	s.etcd.SetMetricsText(fmt.Sprintf(text, leads, s.last.ID, s.bytesOfLast, heartbeats, s.bytesOfSecond))
 }
 
 func (s *dropStage) countCredentials(ctx context.Context, method string) error {
@@ -309,6 +313,7 @@ var dropStories = map[string]struct {
 	}},
 	"the quorum is lost too": {play: func(s *dropStage) {
 		s.dieAndDrop()
+		s.change(func() { s.secondDead = true })
 		s.etcd.Server(1).Kill()
 		s.verdict()
 		s.configure(s.etcd.Endpoints()[0])

@@ -73,13 +73,13 @@ func (l *peerLinks) peers() (connected, disconnected []cluster.ID) {
 
 // heard reports whether the member has been running after the given time, according to its peers.
 //
-// Followers get no messages from each other. Unless the leader has missed the member, an open connection must
-// therefore do.
-func (l *peerLinks) heard(member cluster.ID, since time.Time, hasQuorum bool) cluster.Opt[bool] {
+// A message from it is proof. Its silence is proof to a leader, and to everybody while there is none. Otherwise,
+// an open connection must do, because followers get no messages from each other.
+func (l *peerLinks) heard(member cluster.ID, since time.Time, leaderless bool) cluster.Opt[bool] {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
-	missed, connected := false, false
+	missed, connected, disconnected := false, false, false
 	for _, readings := range l.readings {
 		before, latest := readings[0].digest, readings[len(readings)-1].digest
 		isCurrent := before.At.After(since) && time.Now().Before(l.expires)
@@ -91,15 +91,18 @@ func (l *peerLinks) heard(member cluster.ID, since time.Time, hasQuorum bool) cl
 		if cluster.IsTrue(heard) {
 			return heard
 		}
-		hearsAll := !hasQuorum || before.Value(cluster.DigestIsLeader) == cluster.Known(1.0)
-		missed = missed || heard.OK && hearsAll
+
+		lost := slices.Contains(cluster.DisconnectedPeers(before, latest), member)
+		leads := latest.Value(cluster.DigestIsLeader) == cluster.Known(1.0)
+		missed = missed || leads && lost || leaderless && heard.OK
 		connected = connected || slices.Contains(cluster.ConnectedPeers(before, latest), member)
+		disconnected = disconnected || lost
 	}
 
-	if !missed && !connected {
+	if !missed && !connected && !disconnected {
 		return cluster.Opt[bool]{}
 	}
-	return cluster.Known(!missed)
+	return cluster.Known(connected && !missed)
 }
 
 // settled reports whether all readable metrics have been followed for long enough to show a peer's silence.

@@ -102,3 +102,51 @@ func TestFirewalledPeersAreNotDownWhileTheyAreHeard(t *testing.T) {
 		})
 	}
 }
+
+func TestPeersSayWhetherMemberIsRunning(t *testing.T) {
+	t.Parallel()
+	const member, other, absent = "3", "2", -1
+	type reader struct {
+		leads, active         float64 // active is about the member
+		fromMember, fromOther float64 // bytes between the two readings
+	}
+	running, dead, unknown := cluster.Known(true), cluster.Known(false), cluster.Opt[bool]{}
+
+	for name, test := range map[string]struct {
+		readers    []reader
+		leaderless bool
+		want       cluster.Opt[bool]
+	}{
+		"no metrics":                       {want: unknown},
+		"the leader hears it":              {readers: []reader{{leads: 1, active: 1, fromMember: 1, fromOther: 1}}, want: running},
+		"the leader misses it":             {readers: []reader{{leads: 1, active: 1, fromOther: 1}, {active: 1, fromOther: 1}}, want: dead},
+		"the leader has never heard it":    {readers: []reader{{leads: 1, fromMember: absent, fromOther: 1}}, want: dead},
+		"the leader's disk hangs":          {readers: []reader{{leads: 1, active: 1}}, want: running},
+		"a follower is connected to it":    {readers: []reader{{active: 1, fromOther: 1}}, want: running},
+		"a follower has lost it":           {readers: []reader{{fromOther: 1}}, want: dead},
+		"only one follower has lost it":    {readers: []reader{{fromOther: 1}, {active: 1, fromOther: 1}}, want: running},
+		"it asks for votes":                {readers: []reader{{active: 1, fromMember: 1}}, leaderless: true, want: running},
+		"only other members ask for votes": {readers: []reader{{active: 1, fromOther: 1}}, leaderless: true, want: dead},
+	} {
+		now := time.Now()
+		links := &peerLinks{readings: map[cluster.ID][]linkReading{}, expires: now.Add(time.Hour)}
+		for i, r := range test.readers {
+			for step := range 2 {
+				d := cluster.Digest{At: now.Add(time.Duration(step) * time.Minute), Values: []cluster.DigestValue{
+					{Name: cluster.DigestIsLeader, Value: r.leads},
+					{Name: cluster.DigestPeerReceivedBytes, Value: float64(step)}, // Heartbeats of connections always arrive.
+					{Name: cluster.DigestPeerActive, Labels: []string{member}, Value: r.active},
+					{Name: cluster.DigestBytesFromPeer, Labels: []string{other}, Value: float64(step) * r.fromOther},
+				}}
+				if r.fromMember != absent {
+					d.Values = append(d.Values, cluster.DigestValue{Name: cluster.DigestBytesFromPeer, Labels: []string{member}, Value: float64(step) * r.fromMember})
+				}
+				links.readings[cluster.ID(i)] = append(links.readings[cluster.ID(i)], linkReading{digest: d, received: d.At})
+			}
+		}
+
+		if got := links.heard(3, time.Time{}, test.leaderless); got != test.want {
+			t.Errorf("%s: %v, want %v", name, got, test.want)
+		}
+	}
+}

@@ -44,6 +44,18 @@ func isDown(a cluster.Answer) bool {
 	return a.StatusFailure != nil && a.StatusFailure.Reason.Down() && !a.Answered()
 }
 
+// isLeaderless reports whether voters have responded, but none of them has a leader. Failed reads would not show
+// that, because the cluster may merely be slow.
+func isLeaderless(members []cluster.Member) (leaderless bool) {
+	for i := range members {
+		if cluster.IsTrue(members[i].HasLeader) {
+			return false
+		}
+		leaderless = leaderless || members[i].HasLeader.OK
+	}
+	return leaderless
+}
+
 // ownerOf returns the member against which a failure at the endpoint counts, or the zero value. The caller must
 // hold o.mu.
 func (o *Observer) ownerOf(e *endpoint) cluster.Identity {
@@ -125,7 +137,7 @@ func (o *Observer) droppedAnswers() (answers []cluster.Answer) {
 func (o *Observer) mayBeRunning(member cluster.ID, last *lastAddress) bool {
 	var heard cluster.Opt[bool]
 	if o.opts.HeardByPeers != nil {
-		heard = o.opts.HeardByPeers(member, last.downSince, o.hasQuorum)
+		heard = o.opts.HeardByPeers(member, last.downSince, o.leaderless)
 	}
 
 	hasBalancer := slices.ContainsFunc(o.endpoints, func(e *endpoint) bool { return e.destination().Kind == cluster.SeveralMembers })

@@ -128,7 +128,7 @@ func (o *Observer) updateFromRound(r *round, v cluster.Verdict) {
 		return
 	}
 
-	o.leader, o.hasQuorum = v.Leader, cluster.IsTrue(v.HasQuorum)
+	o.leader, o.hasQuorum, o.leaderless = v.Leader, cluster.IsTrue(v.HasQuorum), isLeaderless(v.Members)
 	if len(v.ClusterIDs) > 1 {
 		o.conflictingIDs = v.ClusterIDs
 	}

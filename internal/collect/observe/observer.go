@@ -37,7 +37,7 @@ type Options struct {
 	PeerLinks func() (connected, disconnected []cluster.ID)
 	// HeardByPeers, if set, reports whether a member has been running after the given time, according to the
 	// other members' metrics. It must not call the Observer.
-	HeardByPeers func(member cluster.ID, since time.Time, hasQuorum bool) cluster.Opt[bool]
+	HeardByPeers func(member cluster.ID, since time.Time, leaderless bool) cluster.Opt[bool]
 
 	// OnRound, if set, is called once at the end of each round, before the
 	// callers that wait for the round continue. Rounds may overlap. Those that Close interrupts are left out.
@@ -113,6 +113,7 @@ type Observer struct {
 	peersCluster cluster.ID    // the cluster that peers belongs to
 	leader       cluster.Claim // the leader confirmed in the last round
 	hasQuorum    bool          // the last round confirmed a quorum
+	leaderless   bool          // voters responded in the last round, but none had a leader
 	// conflictingIDs holds the cluster IDs from the last round in which the endpoints belonged to
 	// several clusters.
 	conflictingIDs []cluster.ID
