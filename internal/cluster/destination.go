@@ -45,7 +45,7 @@ type Sighting struct {
 	// Checks counts how often new connections have reached Member and nobody else.
 	Checks int
 	// Dedicated is true if the address is evidently meant for Member, whoever was there before. For example, each
-	// voter has a configured address, and no other one leads to Member.
+	// member has a configured address, and no other one leads to Member.
 	Dedicated bool
 }
 

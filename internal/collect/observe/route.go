@@ -70,21 +70,13 @@ func (e *endpoint) mayBeBalancer(id cluster.Identity, list []cluster.ListedMembe
 
 // checkBalancer opens extra connections to the endpoint, to see whether another member responds on any of them.
 func (r *round) checkBalancer(ctx context.Context, q *query, id cluster.Identity) {
-	isOther := func(got cluster.Identity) bool { return isMember(got) && got.Member != id.Member }
-	reached := r.observer.membersBehind(q.endpoint.WithToken(ctx), q.endpoint, balancerConnections, isOther)
-	shared := slices.ContainsFunc(reached, isOther)
-
-	s := cluster.Sighting{At: r.start, Member: id, Checks: 1}
-	if shared { // Unlike the member's identity, this holds even if a later round has ended by now.
-		s = cluster.Sighting{At: time.Now(), Member: id, Company: cluster.OnOtherConnection}
-	}
+	reached := r.observer.membersBehind(q.endpoint.WithToken(ctx), q.endpoint, balancerConnections)
+	reached = slices.DeleteFunc(reached, func(got cluster.Identity) bool { return got.Cluster != id.Cluster }) // checkRoute deals with these.
+	r.observer.recordRoute(q.endpoint, slices.Compact(append(reached, id)), id, true)
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	q.answer.Balanced = q.answer.Balanced || shared
-	r.observer.mu.Lock()
-	defer r.observer.mu.Unlock()
-	r.observer.sight(q.endpoint, s)
+	q.answer.Balanced = q.endpoint.destination().Kind == cluster.SeveralMembers
 }
 
 // checkRoute compares the member on the persistent connection with those on new connections, if they may differ.
@@ -125,7 +117,7 @@ func (o *Observer) checkRoute(ctx context.Context, e *endpoint) {
 		o.opts.Logger.Info("reconnecting because the endpoint leads to another server now", "cluster", o.opts.Cluster.Name, "endpoint", e.URL)
 		e.Reconnect()
 	}
-	o.recordRoute(e, reached, current)
+	o.recordRoute(e, reached, current, hasQuorum) // Without a quorum, a load balancer may have only one member left.
 }
 
 // beginRouteCheck reports whether a check is due.
@@ -203,7 +195,7 @@ func (o *Observer) sampleRoute(ctx context.Context, e *endpoint, current cluster
 				return nil // The context is ending.
 			}
 		}
-		reached = slices.Compact(append(reached, o.membersBehind(ctx, e, connections, nil)...))
+		reached = slices.Compact(append(reached, o.membersBehind(ctx, e, connections)...))
 
 		switch {
 		case reached.bypasses(current):
@@ -217,8 +209,8 @@ func (o *Observer) sampleRoute(ctx context.Context, e *endpoint, current cluster
 }
 
 // recordRoute logs what a check has found. A discovered endpoint needs no such evidence, because any member but
-// the expected one counts as a failure there.
-func (o *Observer) recordRoute(e *endpoint, reached routeSample, current cluster.Identity) {
+// the expected one counts as a failure there. Only a check that counts adds to cluster.Sighting.Checks.
+func (o *Observer) recordRoute(e *endpoint, reached routeSample, current cluster.Identity, counts bool) {
 	first := slices.IndexFunc(reached, isMember)
 	if first < 0 || e.Advertised {
 		return
@@ -233,8 +225,9 @@ func (o *Observer) recordRoute(e *endpoint, reached routeSample, current cluster
 	defer o.mu.Unlock()
 	switch {
 	case len(reached) == 1:
-		s.Dedicated = o.hasEndpointForEachVoter() && !o.configuredElsewhere(e, s.Member)
-		if o.hasQuorum { // Without a quorum, a load balancer may have only one member left.
+		oneForEachMember := len(o.endpoints)-o.countDiscovered() >= len(o.list) && o.list != nil
+		s.Dedicated = oneForEachMember && !o.configuredElsewhere(e, s.Member)
+		if counts {
 			s.Checks = 1
 		}
 	case slices.ContainsFunc(reached, isOther):
@@ -248,32 +241,12 @@ func (o *Observer) recordRoute(e *endpoint, reached routeSample, current cluster
 	o.sight(e, s)
 }
 
-// hasEndpointForEachVoter reports whether there are as many configured endpoints as voters. The caller must hold o.mu.
-func (o *Observer) hasEndpointForEachVoter() bool {
-	voters := 0
-	for _, m := range o.list {
-		if !m.IsLearner {
-			voters++
-		}
-	}
-	return len(o.endpoints)-o.countDiscovered() >= voters
-}
-
-// membersBehind opens n simultaneous connections to the endpoint, and returns who responds on each. Once a
-// response is decisive, the other attempts are cancelled. The decisive function may be nil.
-func (o *Observer) membersBehind(ctx context.Context, e *endpoint, n int, decisive func(cluster.Identity) bool) routeSample {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-
+// membersBehind opens n simultaneous connections to the endpoint, and returns who responds on each.
+func (o *Observer) membersBehind(ctx context.Context, e *endpoint, n int) routeSample {
 	var wg sync.WaitGroup
 	members := make(routeSample, n)
 	for i := range members {
-		wg.Go(func() {
-			members[i] = o.memberBehind(ctx, e)
-			if decisive != nil && decisive(members[i]) {
-				cancel()
-			}
-		})
+		wg.Go(func() { members[i] = o.memberBehind(ctx, e) })
 	}
 	wg.Wait()
 	return members
