@@ -1,7 +1,7 @@
 package platform
 
 import (
-	_ "embed" // for functions.sh
+	_ "embed" // for the files in functions
 	"regexp"
 	"slices"
 	"strings"
@@ -10,8 +10,29 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 )
 
-//go:embed functions.sh
-var shellFunctions string
+// These files hold the shell functions of printed steps. A step gets those that it calls, with their comments. After a
+// file's header, each function is one paragraph. Double quotes must not contain an apostrophe, which escapeNewlines
+// would take for the start of a string.
+var (
+	//go:embed functions/data.sh
+	dataFunctions string
+	//go:embed functions/quorum.sh
+	quorumFunctions string
+	//go:embed functions/files.sh
+	fileFunctions string
+	//go:embed functions/verify.sh
+	verifyFunctions string
+)
+
+// shellFunctions returns the definitions of all functions. Each calls only fail, those before it, or those that the
+// step defines.
+func shellFunctions() (definitions []string) {
+	for _, file := range []string{dataFunctions, quorumFunctions, fileFunctions, verifyFunctions} {
+		paragraphs := strings.Split(strings.TrimSpace(file), "\n\n")
+		definitions = append(definitions, paragraphs[1:]...)
+	}
+	return definitions
+}
 
 var (
 	functionNamePattern = lazyregexp.New(`(?m)^(\w+)\(\) \{`)
@@ -46,7 +67,7 @@ func Script(commands ...string) []string {
 		}
 	}
 
-	for _, function := range slices.Backward(strings.Split(strings.TrimSpace(shellFunctions), "\n\n")[1:]) {
+	for _, function := range slices.Backward(shellFunctions()) {
 		call := regexp.MustCompile(`\b` + functionNamePattern.FindStringSubmatch(function)[1] + `\b`)
 		if slices.ContainsFunc(slices.Concat(definitions, lines), call.MatchString) {
 			definitions = slices.Insert(definitions, 0, function)
@@ -75,7 +96,7 @@ func reportSuccess(commands []string) string {
 	return Call("echo", message) + " >&2"
 }
 
-// Call returns a command line that runs a program, or a function from functions.sh, with shell-quoted arguments.
+// Call returns a command line that runs a program, or one of the [shellFunctions], with shell-quoted arguments.
 func Call(name string, args ...string) string {
 	words := []string{name}
 	for _, arg := range args {

@@ -8,7 +8,7 @@ import (
 )
 
 // The last step of a recovery plan reads the advice that begins with "Checked" or "Warning:"; see compare_members in
-// the platform package's functions.sh.
+// the platform package's functions/verify.sh.
 
 // adviseCoverage says which members a comparison has covered, so that a match among some is not taken for a match
 // among all. The peer URLs identify a member that has no name yet, or a new one.
