@@ -127,3 +127,21 @@ func memberState(m *cluster.Member, findings []Finding, v *cluster.Verdict) clus
 	}
 	return cluster.Healthy
 }
+
+// NextFailure describes the effect of one more member failure. It returns the verdict's description unless
+// there is a split brain, restarting a member would do more harm than losing it, or unreachable members may
+// still be voting.
+func (h Health) NextFailure(v *cluster.Verdict) string {
+	if has(h.Findings, SplitBrain) { // The verdict may describe only one side of the split.
+		return "The effect of one more failure is unknown."
+	}
+	if h.mayHaveUnseenVoters() {
+		return "One more failure may cost the quorum."
+	}
+
+	i := slices.IndexFunc(h.Findings, func(f Finding) bool { return f.ID.Has(HarmfulAtStart) })
+	if i < 0 || v.FailureTolerance.Or(0) < 1 {
+		return v.NextFailure()
+	}
+	return "Until you have confirmed that the setting is gone, it is not safe for " + h.Findings[i].Member + " to fail or restart."
+}

@@ -148,3 +148,10 @@ func (in *inspection) peerURLFigures(logged Finding) (figures []string) {
 	}
 	return figures
 }
+
+// isListed reports whether the member's name or ID, and its peer URL, are in the member list. This identifies a
+// member that was assumed to belong to another cluster.
+func (in *inspection) isListed() bool {
+	own := host.URLStrings(in.InUse().URLs("initial-advertise-peer-urls"))
+	return in.live != nil && len(own) > 0 && slices.Contains(cluster.FindMember(in.listedMembers, in.live.ID).PeerURLs, own[0])
+}

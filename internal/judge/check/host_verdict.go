@@ -159,33 +159,6 @@ func (h Health) OnHost(here *host.Host, e *Evidence, logged []Finding, voters cl
 	return h.With(clusterChoiceFindings(here, e, h.With().State)...)
 }
 
-// mergeLogFindings merges the host findings about a member with the findings from its log.
-func (in *inspection) mergeLogFindings(certain, rest, logged []Finding) (_, _, _ []Finding) {
-	logged = slices.Clone(logged)
-	if !in.isRunning() { // Drop client errors and informational findings, which would obscure why it stopped.
-		logged = slices.DeleteFunc(logged, func(f Finding) bool { return f.ID.Check().Subject == ClientErrors || f.Severity == cluster.Info })
-	}
-
-	for i, l := range logged {
-		if l.Member == in.label() && l.ID.Has(LosesData) && in.Data.OnHost != "" {
-			logged[i].Figures = append(slices.Clip(l.Figures), "Its data is in "+in.Data.OnHost+".")
-		}
-
-		if l.Member == in.label() || l.Member == "" {
-			logged[i].Figures = slices.Concat(logged[i].Figures, in.peerURLFigures(l))
-		}
-
-		// A possible cause becomes certain if the log confirms it.
-		confirmed := func(f Finding) bool { return f.ID == l.ID && f.Member == l.Member && f.Severity == cluster.Critical }
-		if i := slices.IndexFunc(rest, confirmed); i >= 0 && l.showsWhyItStopped() {
-			certain, rest = append(certain, rest[i]), slices.Delete(slices.Clone(rest), i, i+1)
-		}
-	}
-
-	certain, logged = mergeDuplicates(certain, logged)
-	return certain, rest, logged
-}
-
 // clusterSize returns the number of members in the cluster, including this one. logged is the size according
 // to the logs.
 func (in *inspection) clusterSize(logged cluster.Opt[int]) int {
@@ -348,27 +321,6 @@ func (in *inspection) stoppedFinding(e *Evidence) Finding {
 		f.Figures = []string{in.State}
 	}
 	return f
-}
-
-// mergeDuplicates merges log findings into the matching host findings, whose text is kept because it names
-// the file and line. The flaw that actually stopped etcd comes first. If a host flaw stops the member, other
-// fatal log findings are dropped, because they are either consequences of that flaw or outdated.
-func mergeDuplicates(certain, logged []Finding) (_, rest []Finding) {
-	for _, l := range logged {
-		if len(certain) == 0 || l.Member != certain[0].Member || !l.showsWhyItStopped() {
-			rest = append(rest, l)
-			continue
-		}
-
-		if i := slices.IndexFunc(certain, func(f Finding) bool { return f.ID == l.ID }); i >= 0 {
-			same := certain[i]
-			same.Figures = slices.Concat(same.Figures, l.Figures[:min(len(l.Figures), 1)])
-			certain = slices.Insert(slices.Delete(certain, i, i+1), 0, same)
-		} else if !slices.ContainsFunc(certain, func(f Finding) bool { return f.ID.Has(StopsMember) }) {
-			rest = append(rest, l)
-		}
-	}
-	return certain, rest
 }
 
 func otherMemberFinding(here *host.Host, m *host.Member, now time.Time) Finding {

@@ -2,7 +2,6 @@ package check
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
@@ -44,21 +43,6 @@ func (l Logs) shutdownSignalFindings(e *Evidence) (found []Finding) {
 		found = append(found, f)
 	}
 	return found
-}
-
-// withSignal merges a logged shutdown signal into the MemberStopped finding. As a separate cause, the signal
-// would hide whatever is preventing the member from starting again.
-func (in *inspection) withSignal(ofHost, logged []Finding) (_, _ []Finding) {
-	isSignal := func(f Finding) bool { return f.Detail == detailBySignal && f.Member == in.label() }
-	signal := slices.IndexFunc(logged, isSignal)
-	stopped := slices.IndexFunc(ofHost, func(f Finding) bool { return f.ID == MemberStopped })
-
-	if signal >= 0 && stopped >= 0 {
-		f := &ofHost[stopped]
-		f.Text += " " + logged[signal].Text
-		f.Detail, f.Since = detailBySignal, logged[signal].Since
-	}
-	return ofHost, slices.DeleteFunc(slices.Clone(logged), isSignal)
 }
 
 // findSignalSender returns the steps for finding out what sent a member its shutdown signal, which etcd itself

@@ -1,8 +1,6 @@
 package check
 
 import (
-	"slices"
-
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
@@ -70,17 +68,4 @@ func restoreFromDatabase(s *Situation, f Finding) []display.Step {
 		dir = display.ShellQuote(m.Data.OnHost)
 	}
 	return singleStep(keep+" Remove --force-new-cluster first. This prints the steps and changes nothing:", s.ctl("repair quorum --data-dir="+dir))
-}
-
-// stopBeforeRemovingFlag adds a step that stops the member before --force-new-cluster is removed, if etcd
-// refused the forced start. Only that flag prevents the member from running with its incomplete WAL, so it
-// must not restart automatically once the flag is gone.
-func (in *inspection) stopBeforeRemovingFlag(leftovers, logged []Finding) []Finding {
-	refused := slices.ContainsFunc(logged, func(f Finding) bool { return f.ID == ForcedStartRefused && f.Member == in.label() && !f.hasEnded() })
-	for i, f := range leftovers {
-		if refused && f.ID == ForceNewClusterSet && !in.Foreign {
-			leftovers[i].fixSteps = append(singleStep("Keep the member from restarting automatically:", in.Site.Stop()...), f.fixSteps...)
-		}
-	}
-	return leftovers
 }

@@ -130,26 +130,6 @@ func servingVoters(s *Situation) []cluster.ID {
 	return append(followers, leader...)
 }
 
-// etcdctlAt returns an etcdctl command line for one member, using the endpoint at which it responded. The
-// user's own endpoints are unsuitable, because they may point to a learner or to a member that is down.
-func (s *Situation) etcdctlAt(member cluster.ID, words string) string {
-	variables := "ETCDCTL_ENDPOINTS=" + display.ShellQuote(cluster.SafeEndpoint(s.Endpoints[member]))
-
-	// Use the credentials for operations, because these commands need the root role, which the monitoring
-	// user usually lacks.
-	o := s.Config.Operations
-	if o.Enabled && o.CertFile != "" {
-		variables += " ETCDCTL_CERT=" + display.ShellQuote(o.CertFile) + " ETCDCTL_KEY=" + display.ShellQuote(o.KeyFile)
-	}
-	switch {
-	case o.Enabled && o.Username != "":
-		variables += " ETCDCTL_USER=" + display.ShellQuote(o.Username) + ` ETCDCTL_PASSWORD="$(cat ` + display.ShellQuote(o.PasswordFile) + `)"`
-	case o.Enabled && s.Config.Auth.Username != "":
-		variables += " ETCDCTL_USER=" // A user name would override the name in the certificate.
-	}
-	return variables + " etcdctl " + words
-}
-
 // rootRoleNote returns a note that the monitoring user may lack the root role, unless separate credentials are
 // configured for operations.
 func rootRoleNote(s *Situation) []display.Step {

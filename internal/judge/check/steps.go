@@ -164,9 +164,6 @@ func (e *Evidence) member(label string) *cluster.Member {
 	return nil
 }
 
-// ctl returns a ctl command line for the cluster. The arguments in words must already be quoted.
-func (s *Situation) ctl(words string) string { return cmp.Or(s.Ctl, "etcd-monitor ctl") + " " + words }
-
 // onHostPhrase returns the opening phrase for a step to be run on a member's host.
 func onHostPhrase(member string) string { return "On the host of " + cmp.Or(member, "each member") }
 
