@@ -10,9 +10,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// CautionFor returns a caveat to show next to the cluster's health state, or "" if there is none. Only some
+// cautionFor returns a caveat to show next to the cluster's health state, or "" if there is none. Only some
 // findings affect that state, so the caveat points out any other evidence that casts doubt on "healthy".
-func CautionFor(h Health, e *Evidence) string {
+func cautionFor(h Health, e *Evidence) string {
 	if h.State != cluster.Healthy {
 		return h.Caution()
 	}

@@ -2,9 +2,13 @@
 // findings into one verdict on the cluster's health. It does not read the clock or perform I/O.
 //
 // Each subject has one file, which contains its checks, their detectors and their first
-// remediation steps. The data flows as follows:
+// remediation steps. The files host*.go inspect the machine that we run on. The data flows as follows:
 //
-//	Evidence -> detectors -> []Finding -> Conclude -> Health -> Advise -> front end
+//	Evidence -> Assess -> Health -> Diagnose -> front end
+//
+// [Assess] runs the detectors, and is all that a scrape needs. [Diagnose] is the pipeline of a report: it adds
+// the findings from logs and from the host, and ends with [Advise]. A front end that has nothing to add calls
+// Advise itself.
 //
 // Detectors for other input, such as logs, live in the package that reads that input and return
 // findings with IDs from this catalogue. Front ends only display findings and add no advice.

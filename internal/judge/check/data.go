@@ -59,9 +59,9 @@ func findInconsistency(s *detectorRun) {
 	}
 }
 
-// NotCompared returns the finding for a requested data comparison that failed. Without it, a script would
+// notCompared returns the finding for a requested data comparison that failed. Without it, a script would
 // assume from a healthy result that the members' data is identical.
-func NotCompared(failure string) Finding {
+func notCompared(failure string) Finding {
 	return Finding{
 		ID: DataNotCompared, Severity: cluster.SeverityUnknown, Figures: []string{failure},
 		Text: "It is not known whether all members have the same data: the comparison is incomplete.",

@@ -48,7 +48,7 @@ func TestCautionMentionsSlowOrRestartedMembers(t *testing.T) {
 		"a new cluster":     {cluster: started(5, 20, 20, 20)},
 	} {
 		view := c.cluster.CheckedView()
-		got := check.CautionFor(view.Health, view.Evidence(Now))
+		got := check.Diagnose(view.Health, check.Situation{Evidence: *view.Evidence(Now)}, check.Inquiry{}).Caution
 		if (got != "") != c.caution || view.Health.State != cluster.Healthy {
 			t.Errorf("%s: %s, with the caution %q", name, view.Health.State, got)
 		}

@@ -50,42 +50,63 @@ type Finding struct {
 	// member's name, so that one statement can apply to several members.
 	alertTexts []string
 
-	// These fields rule out cause-and-effect links that Check.Explains would allow.
+	// Detectors leave these notes for the later stages.
+	forConclude
+	forCondense
+	forCaution
+	forAdvise
+	aboutCertificate
+}
+
+// forConclude holds what [Conclude] needs to link causes and effects more exactly than Check.Explains does.
+type forConclude struct {
+	// These fields rule out links.
 	notRunning      bool // no process is listening, and only the member's log can show why
-	mayBeRunning    bool // the process exists, so the member may be voting even though it does not respond to us
 	hostUnreachable bool // we cannot connect to the member's host, so no TLS handshake takes place
 	learner         bool // the member is a learner
 	dueToOutage     bool // the members that are down are enough to explain the finding
 
-	// These fields add cause-and-effect links for failed connections in a log, if the live evidence agrees.
+	// These fields add links for failed connections in a log, if the live evidence agrees.
 	partitionsMembers bool     // the failed connections separate members that are running
 	unreachablePeers  []string // the labels of the peers that we cannot reach either
+}
 
-	// Condense uses these to recognise and merge findings that restate each other.
+// forCondense holds what [Condense] needs to recognise and merge findings that restate each other.
+type forCondense struct {
 	measurement    string // the part of Text that is kept as a figure if the finding is merged into another
 	symptom        string // for an unknown cause, the opening sentence of Text, which states the symptom
 	fromLeaderLoss bool   // the network is blamed only because a member has lost its leader
 	diskStall      bool   // the finding is about a stall that the member's disk caused
 	mergedIDs      []ID
+}
 
+// forCaution holds what qualifies the health state and the failure tolerance without changing the state.
+type forCaution struct {
 	latentFailure bool // the member works now, but may fail at its next restart or connection
 	needsCaution  bool // the finding is only a remark, but "healthy" would be misleading without it
-	awaitedQuorum bool // requests have waited for a quorum, so the steps and the runbook about load are of no use
+	mayBeRunning  bool // the process exists, so the member may be voting even though it does not respond to us
+}
 
-	slowBeyondThrottling []string // the members whose slow probes our own throttling does not explain
+// forAdvise holds what [Advise], the checks' steps and [Plan] need beyond the [Situation].
+type forAdvise struct {
+	fixSteps  []display.Step // host-specific steps that replace the check's steps
+	advisedAs ID             // the check that the steps and runbook belong to, if it is not ID
+	site      platform.Site  // how the member is installed, if it is on this host
+	caveat    string         // a note about the platform, if the steps depend on it
 
+	awaitedQuorum        bool         // requests have waited for a quorum, so the steps and the runbook about load are of no use
+	slowBeyondThrottling []string     // the members whose slow probes our own throttling does not explain
+	mayCause             []ID         // the findings that a known defect can cause
+	stoppedCandidate     *host.Member // a stopped member of another cluster, which the user may have meant
+}
+
+// aboutCertificate says where a finding's certificate is used. That limits its effects and decides how it is renewed.
+type aboutCertificate struct {
 	certMember      string // the member that presents the certificate, if known
 	isServerCert    bool   // the certificate was seen at a client URL, which peers do not use
+	isPeerCert      bool   // the certificate was seen at a peer URL, which clients do not use
 	peersUnaffected bool   // peer connections use a different certificate
 	isAutoTLS       bool   // etcd made the certificate itself
-	isPeerCert      bool   // the certificate was seen at a peer URL, which clients do not use
-
-	mayCause         []ID           // the findings that a known defect can cause
-	advisedAs        ID             // the check that the steps and runbook belong to, if it is not ID
-	fixSteps         []display.Step // host-specific steps that replace the check's steps
-	site             platform.Site  // how the member is installed, if it is on this host
-	stoppedCandidate *host.Member   // a stopped member of another cluster, which the user may have meant
-	caveat           string         // a note about the platform, if the steps depend on it
 }
 
 // decidesHealth reports whether the finding affects the cluster's health state. Findings from a log never do,

@@ -75,9 +75,9 @@ func (h Health) Caution() string {
 	return h.Findings[i].Text
 }
 
-// Tolerance returns how many more voting members can fail, which [Health.NextFailure] describes in words. It
+// tolerance returns how many more voting members can fail, which [Health.NextFailure] describes in words. It
 // is unknown unless there is exactly one quorum.
-func Tolerance(h Health, v *cluster.Verdict) cluster.Opt[int] {
+func (h Health) tolerance(v *cluster.Verdict) cluster.Opt[int] {
 	oneQuorum := cluster.IsTrue(v.HasQuorum) && !has(h.Findings, SplitBrain)
 	unsafeRestart := slices.ContainsFunc(h.Findings, func(f Finding) bool { return f.ID.Has(HarmfulAtStart) })
 	if !oneQuorum || unsafeRestart || h.mayHaveUnseenVoters() {

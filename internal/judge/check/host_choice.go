@@ -16,7 +16,10 @@ func clusterChoiceFindings(here *host.Host, e *Evidence, state cluster.HealthSta
 		if state == cluster.Unhealthy || d.Stopped != nil && (state != cluster.Healthy || mayBeHiddenResponder(here, d.Stopped, e)) {
 			continue
 		}
-		found = append(found, Finding{ID: ClusterNotChosen, Severity: cluster.SeverityUnknown, Source: Host, Text: d.Text, stoppedCandidate: d.Stopped})
+
+		f := Finding{ID: ClusterNotChosen, Severity: cluster.SeverityUnknown, Source: Host, Text: d.Text}
+		f.stoppedCandidate = d.Stopped
+		found = append(found, f)
 	}
 	return found
 }

@@ -14,7 +14,9 @@ import (
 // if the other settings are invalid.
 func (in *inspection) leftovers() (found []Finding) {
 	add := func(id ID, severity cluster.Severity, text string, mend []display.Step) {
-		found = append(found, Finding{ID: id, Severity: severity, Source: Host, Member: in.label(), Text: text, fixSteps: mend})
+		f := Finding{ID: id, Severity: severity, Source: Host, Member: in.label(), Text: text}
+		f.fixSteps = mend
+		found = append(found, f)
 	}
 	member := "Member " + in.label()
 

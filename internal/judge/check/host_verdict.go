@@ -195,10 +195,10 @@ func (in *inspection) waitingFindings(e *Evidence, size int) []Finding {
 func exitedContainers(here *host.Host) (found []Finding) {
 	for _, c := range here.Containers {
 		if c.Member != "" {
-			found = append(found, Finding{
-				ID: ContainerEnds, Severity: cluster.Critical, Source: Host, Member: c.Member, Text: "The container " + c.Name + " " + c.State + ".",
-				fixSteps: singleStep("Read the end of the container's log:", c.ShowLog),
-			})
+			f := Finding{ID: ContainerEnds, Severity: cluster.Critical, Source: Host, Member: c.Member}
+			f.Text = "The container " + c.Name + " " + c.State + "."
+			f.fixSteps = singleStep("Read the end of the container's log:", c.ShowLog)
+			found = append(found, f)
 		}
 	}
 	return found
@@ -312,8 +312,9 @@ func (in *inspection) findings(e *Evidence, size int) (certain, rest []Finding) 
 // stoppedFinding returns the MemberStopped finding. Like MemberDown, it is only a warning if the other members still
 // have a quorum.
 func (in *inspection) stoppedFinding(e *Evidence) Finding {
-	f := Finding{ID: MemberStopped, Severity: cluster.Critical, Source: Host, Member: in.label(), site: in.Site}
+	f := Finding{ID: MemberStopped, Severity: cluster.Critical, Source: Host, Member: in.label()}
 	f.Text = "Member " + in.label() + " is not running."
+	f.site = in.Site
 	if in.live != nil && cluster.IsTrue(e.Verdict.HasQuorum) {
 		f.Severity = cluster.Warning
 	}

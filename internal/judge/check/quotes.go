@@ -10,10 +10,10 @@ import (
 
 // When a finding has no known cause, the functions in this file quote the raw evidence instead.
 
-// WithFatalLines adds fatal log lines and other programs' errors, as figures, to the first finding about a
+// withFatalLines adds fatal log lines and other programs' errors, as figures, to the first finding about a
 // member that stopped serving for no known reason. The lines are not reported as findings, because they may
 // be outdated or mere consequences.
-func WithFatalLines(concluded []Finding, l Logs) []Finding {
+func withFatalLines(concluded []Finding, l Logs) []Finding {
 	i := slices.IndexFunc(concluded, func(f Finding) bool {
 		stopped := slices.Contains([]ID{Crashed, Killed, MemberStopped, ContainerEnds, MemberWaitsForPeers, Unreachable}, f.ID)
 		return stopped && !f.hasEnded() && f.ExplainedBy == ""

@@ -79,9 +79,8 @@ func (e *Evidence) observedParts() (parts []splitPart) {
 	return parts
 }
 
-// WithUnlistedPeers returns the health re-evaluated with the responses of peers that are not in the member
-// list. It is not a method of Health, because that would add it to the public API.
-func WithUnlistedPeers(h Health, e *Evidence, peers []cluster.UnlistedPeer) Health {
+// withUnlistedPeers returns the health re-evaluated with the responses of peers that are not in the member list.
+func (h Health) withUnlistedPeers(e *Evidence, peers []cluster.UnlistedPeer) Health {
 	v := &e.Verdict
 	if len(peers) == 0 || v.Leader.Leader == 0 {
 		return h
@@ -182,11 +181,10 @@ func (h Health) withUnconfirmedPeers(doubts []string) Health {
 		return h
 	}
 
-	return h.With(Finding{
-		ID: InitialClusterIgnored, Severity: cluster.Warning, Source: Host, Text: doubts[0], Figures: doubts[1:],
-		fixSteps: singleStep("Run diagnose on that host, and check that no client of this cluster still uses it. " +
-			"If the address now belongs to another cluster, remove it from --initial-cluster."),
-	})
+	f := Finding{ID: InitialClusterIgnored, Severity: cluster.Warning, Source: Host, Text: doubts[0], Figures: doubts[1:]}
+	f.fixSteps = singleStep("Run diagnose on that host, and check that no client of this cluster still uses it. " +
+		"If the address now belongs to another cluster, remove it from --initial-cluster.")
+	return h.With(f)
 }
 
 // MajorityElsewhere returns a warning if peers from a host's settings have a quorum, and "" otherwise. It is meant

@@ -49,18 +49,19 @@ func TestSplitBrainWithUnlistedPeerRequiresProof(t *testing.T) {
 				c.change(p)
 			}
 
-			h := check.WithUnlistedPeers(before, e, peers)
+			d := check.Diagnose(before, check.Situation{Evidence: *e, Host: &host.Host{}}, check.Inquiry{UnlistedPeers: peers})
+			h := d.Health
 			if text := fmt.Sprint(h.Findings); !strings.Contains(text, c.says) {
 				t.Errorf("want %q in %s", c.says, text)
 			}
 
 			switch {
-			case c.split && (h.State != cluster.Unhealthy || check.Tolerance(h, &e.Verdict).OK):
+			case c.split && (h.State != cluster.Unhealthy || d.Tolerance.OK):
 				t.Errorf("want an unhealthy cluster of unknown tolerance, got %s", h.State)
 			case !c.split && h.State != before.State:
 				t.Errorf("the health changed from %s to %s", before.State, h.State)
-			case h.State == cluster.Healthy && !strings.Contains(check.CautionFor(h, e), "--initial-cluster"):
-				t.Errorf("the caution is %q", check.CautionFor(h, e))
+			case h.State == cluster.Healthy && !strings.Contains(d.Caution, "--initial-cluster"):
+				t.Errorf("the caution is %q", d.Caution)
 			}
 		})
 	}

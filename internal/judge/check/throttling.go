@@ -67,11 +67,13 @@ func ThrottlingFindings(slow []SlowProbes) []Finding {
 		return nil
 	}
 
-	return []Finding{{
-		ID: MonitorThrottled, Severity: cluster.Warning, slowBeyondThrottling: slowAnyway,
+	f := Finding{
+		ID: MonitorThrottled, Severity: cluster.Warning,
 		Text:    "etcd-monitor is being throttled by its own CPU limit, so etcd may be faster than the probes suggest.",
 		Figures: []string{fmt.Sprintf("The throttling was long enough to explain %d of the last %d slow probes.", explained, total)},
-	}}
+	}
+	f.slowBeyondThrottling = slowAnyway
+	return []Finding{f}
 }
 
 // slowBeyondThrottling returns the members for which throttling explains fewer than half of the slow probes.

@@ -110,32 +110,28 @@ func New(in Input) Report {
 		Upgrades: UpgradesOf(e), VersionsAsOf: check.ReleasesAsOf, Data: dataComparisonOf(in), Environment: etcdctlEnvironment(in.Config),
 		needsServerName: in.Config.TLS.ServerName != "" && !in.Config.TLS.InsecureSkipVerify,
 	}
-
-	more, notes := in.Logs.Beside(e)
-	if r.Data != nil && r.Data.Failure != "" {
-		more = append(more, check.NotCompared(r.Data.Failure))
-	}
-	health := v.Health.With(more...)
 	if in.Host != nil {
-		health, r.Host = v.Health.OnHost(in.Host, e, more, in.Logs.Voters), hostOf(in)
-		health = check.WithUnlistedPeers(health, e, in.UnlistedPeers)
+		r.Host = hostOf(in)
 	}
-	r.Health, r.Summary, r.Reasons, r.LogNotes = health.State, health.Summary(), reasonsOf(health), notes
-	r.Caution = strings.TrimSpace(check.MajorityElsewhere(in.OtherPeers) + " " + check.CautionFor(health, e))
-	r.NextFailure = health.NextFailure(&v.Verdict)
-	r.Tolerance = check.Tolerance(health, &v.Verdict).Ptr()
 
-	quoted := in.Logs.WithRepeated(check.WithFatalLines(health.Findings, in.Logs))
-	r.Findings = check.Advise(quoted, check.Situation{
+	asked := check.Inquiry{UnlistedPeers: in.UnlistedPeers, OtherPeers: in.OtherPeers}
+	if r.Data != nil {
+		asked.HashFailure = r.Data.Failure
+	}
+	d := check.Diagnose(v.Health, check.Situation{
 		Evidence: *e, Config: in.Config, Ctl: cmp.Or(in.Ctl, in.Config.Ctl()), Logs: in.Logs, Host: in.Host, InDiagnose: !v.Verdict.Start.IsZero(),
-	})
+	}, asked)
+
+	r.Health, r.Summary, r.Reasons = d.Health.State, d.Health.Summary(), reasonsOf(d.Health)
+	r.Caution, r.NextFailure, r.Tolerance = d.Caution, d.NextFailure, d.Tolerance.Ptr()
+	r.Findings, r.LogNotes = d.Findings, d.LogNotes
 	r.Causes, r.Versions = CausesOf(v, r.Findings), VersionsOf(r.Findings)
 	r.fillDerivedLists()
 	r.starts = startTimes(e)
 
 	for i := range v.Verdict.Members {
 		m := &v.Verdict.Members[i]
-		r.Members = append(r.Members, memberOf(e, m, health.Members[m.Label]))
+		r.Members = append(r.Members, memberOf(e, m, d.Health.Members[m.Label]))
 	}
 	return r
 }

@@ -1,0 +1,58 @@
+package check
+
+import (
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// Inquiry holds the results of what was asked for a single report, beyond the regular [Evidence].
+type Inquiry struct {
+	// HashFailure explains why a requested comparison of the members' data is incomplete. It is "" otherwise.
+	HashFailure string
+
+	UnlistedPeers []cluster.UnlistedPeer // peers in the local members' settings that are not in the member list
+	// OtherPeers are the peers in those settings that were asked because no quorum was found.
+	OtherPeers []cluster.UnlistedPeer
+}
+
+// Diagnosis is everything that a report says about a cluster's health.
+type Diagnosis struct {
+	Health   Health
+	Findings []Finding // the findings of Health, with their steps and quotations from the logs
+
+	Caution     string           // a risk that the health does not reflect
+	NextFailure string           // what one more failure would mean
+	Tolerance   cluster.Opt[int] // how many more voting members can fail
+	LogNotes    []string         // which logs were left out, and why
+}
+
+// Diagnose is the pipeline from the members' health, as [Assess] found it, to a report. Each stage that adds
+// findings concludes again, because a new finding may be the cause of an earlier one.
+func Diagnose(health Health, s Situation, asked Inquiry) Diagnosis {
+	e := &s.Evidence
+
+	added, notes := s.Logs.Beside(e)
+	if asked.HashFailure != "" {
+		added = append(added, notCompared(asked.HashFailure))
+	}
+
+	if s.Host == nil {
+		health = health.With(added...)
+	} else {
+		health = health.OnHost(s.Host, e, added, s.Logs.Voters)
+		health = health.withUnlistedPeers(e, asked.UnlistedPeers)
+	}
+
+	quoted := withFatalLines(health.Findings, s.Logs)
+	quoted = s.Logs.WithRepeated(quoted)
+
+	return Diagnosis{
+		Health:      health,
+		Findings:    Advise(quoted, s),
+		Caution:     strings.TrimSpace(MajorityElsewhere(asked.OtherPeers) + " " + cautionFor(health, e)),
+		NextFailure: health.NextFailure(&e.Verdict),
+		Tolerance:   health.tolerance(&e.Verdict),
+		LogNotes:    notes,
+	}
+}
