@@ -289,7 +289,8 @@ func (r reporter) reports(ctx context.Context, views []fleet.View) []diagnose.Re
 	reports := make([]diagnose.Report, len(views))
 	for i, v := range views {
 		name := v.Verdict.Cluster
-		printable := host.PrintableConfig(configs[name])
+		singleMember := len(v.Verdict.List) == 1 || !configs[name].DiscoverMembers
+		printable := host.PrintableConfig(config.WithoutAliases(configs[name], singleMember))
 		in := diagnose.Input{
 			View: v, Config: printable, Ctl: r.settings.ctlPrefix(printable), Compared: r.hashErrors != nil, HashFailure: r.hashErrors[name], Logs: r.logEvidence,
 		}

@@ -49,6 +49,8 @@ type Cluster struct {
 	// Site describes the platform that runs the members. It includes their file paths only if the members
 	// were discovered on this host.
 	Site platform.Site
+
+	aliases map[string]string // advertised URLs by local URL; see WithAlias
 }
 
 // SiteOf returns the cluster's Site. If no platform is configured, the platform is inferred from the

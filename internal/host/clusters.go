@@ -188,6 +188,7 @@ func (h *Host) clusterConfig(c config.Cluster) config.Cluster {
 	var endpoints, metrics []string
 	for _, m := range h.Members {
 		endpoints, metrics = appendUnique(endpoints, m.Connection.Endpoint), appendUnique(metrics, m.Connection.MetricsURL)
+		c = m.withAliases(c)
 		if lead.Process == nil && m.Process != nil {
 			lead = m
 		}
@@ -221,8 +222,22 @@ func (m *Member) WithTLS(c config.Cluster) config.Cluster {
 	used := (c.DiscoverMembers && !m.Foreign) || slices.ContainsFunc(slices.Concat(c.Endpoints, c.MetricsURLs), encrypted)
 
 	if to := m.Connection; used && (to.CA != "" || to.Cert != "" || to.ServerName != "") {
-		c.TLS.Enabled, c.TLS.CAFile, c.TLS.ServerName = true, cmp.Or(c.TLS.CAFile, to.CA), cmp.Or(c.TLS.ServerName, to.ServerName)
+		c.TLS.Enabled, c.TLS.CAFile = true, cmp.Or(c.TLS.CAFile, to.CA)
 		c.TLS.CertFile, c.TLS.KeyFile = cmp.Or(c.TLS.CertFile, to.Cert), cmp.Or(c.TLS.KeyFile, to.Key)
+	}
+	return m.withAliases(c)
+}
+
+// withAliases returns c with the member's server name, if it needs one, applied to its own addresses only.
+func (m *Member) withAliases(c config.Cluster) config.Cluster {
+	advertised := m.InUse().URLs("advertise-client-urls")
+	i := slices.IndexFunc(advertised, func(u URL) bool { return u.TLS() && u.Host == m.Connection.ServerName })
+	if i < 0 {
+		return c
+	}
+
+	for _, local := range appendUnique(nil, m.Connection.Endpoint, m.Connection.MetricsURL) {
+		c = config.WithAlias(c, local, advertised[i].String())
 	}
 	return c
 }

@@ -224,7 +224,7 @@ type Stored struct {
 type Connection struct {
 	Endpoint, MetricsURL string // "" if there is none
 	CA, Cert, Key        string
-	ServerName           string
+	ServerName           string // the advertised host that the certificate covers; "" if it covers that of Endpoint
 	// NoCertificate is true if the member requires a client certificate and we cannot read a suitable one.
 	NoCertificate bool
 	Denied        string // a TLS file that only root can read

@@ -77,7 +77,7 @@ func (t *target) runInEtcdctl(ctx context.Context, args []string, stdout, stderr
 		}
 	}
 
-	settings, err := etcdctlSettings(c)
+	settings, err := etcdctlSettings(config.WithoutAliases(c, false))
 	if err != nil {
 		return cli.Fail(stderr, err)
 	}

@@ -308,6 +308,7 @@ func schemelessUseTLS(first string, secure bool) bool {
 // prefix contains the configuration file and the flags that override it, or all connection settings if there
 // is no file or --local was given. It never contains the password.
 func (t *target) commandPrefix(c config.Cluster) string {
+	c = config.WithoutAliases(c, false)
 	bare := t.file == "" || t.local // Avoid --local, because the printed steps may remove the local member.
 	words := []string{"etcd-monitor", "ctl"}
 	for _, f := range []struct {

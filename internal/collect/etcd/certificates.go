@@ -281,7 +281,7 @@ func (d *Dialer) fetchCertificates(a Address) {
 	began := time.Now()
 	ctx, cancel := context.WithTimeout(d.ctx, d.opts.Cluster.DialTimeout)
 	defer cancel()
-	cfg := d.trust.clientConfig(a.URL)
+	cfg := d.clientConfig(a.URL)
 	if a.Peer {
 		cfg = d.trust.peerConfig(a.URL)
 	}

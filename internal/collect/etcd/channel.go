@@ -54,7 +54,7 @@ func (d *Dialer) channel(a Address) (*channel, error) {
 		base.Host = host + zone[strings.IndexByte(zone, ']'):]
 	}
 	if Secure(a.URL) {
-		c.tls = d.trust.clientConfig(a.URL)
+		c.tls = d.clientConfig(a.URL)
 		c.tls.NextProtos = []string{"h2"}
 	}
 	c.ctx, c.cancel = context.WithCancel(d.ctx)

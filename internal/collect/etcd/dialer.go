@@ -89,7 +89,11 @@ func (d *Dialer) TLSConfig(url string) *tls.Config {
 	if !Secure(url) {
 		return nil
 	}
-	return d.trust.clientConfig(url)
+	return d.clientConfig(url)
+}
+
+func (d *Dialer) clientConfig(url string) *tls.Config {
+	return d.trust.clientConfig(url, config.ServerName(d.opts.Cluster, url))
 }
 
 // Token logs in at that URL and returns a new token, which is not shared. It is

@@ -127,9 +127,9 @@ func (t *trust) report(file string, err error) {
 
 // clientConfig returns the TLS configuration for one endpoint. It verifies
 // certificates itself, because the pool in tls.Config.RootCAs cannot change once
-// a connection uses it.
-func (t *trust) clientConfig(endpoint string) *tls.Config {
-	host := t.files.ServerName
+// a connection uses it. serverName is "" for the endpoint's own host.
+func (t *trust) clientConfig(endpoint, serverName string) *tls.Config {
+	host := serverName
 	if host == "" {
 		host, _, _ = strings.Cut(hostOf(endpoint), "%") // a zone
 	}

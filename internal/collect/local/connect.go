@@ -139,9 +139,8 @@ func (m *machine) endpoint(c *candidate, r networkInfo, chain []*x509.Certificat
 		}
 	}
 
-	// The certificate may be valid only for an advertised host name. Prefer to connect to that name, because
-	// overriding the TLS server name would affect the other members too. A name chosen by an untrusted user
-	// could point anywhere, however, so it is used only as the TLS server name.
+	// The certificate may be valid only for an advertised host name. A name chosen by an untrusted user
+	// could point anywhere, so it is used only to verify the certificate at the local address.
 	for _, u := range s.URLs("advertise-client-urls") {
 		if _, isAddress := u.Socket(); u.TLS() && covered(u) && (!isAddress || c.OwnNetwork) {
 			if c.isSandboxed() || c.Author != "" {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
@@ -47,7 +48,7 @@ func (s *Situation) otherVoters(label string) []string {
 		endpoint := host.ClientEndpoint(listed.ClientURLs)
 		advertised = append(advertised, endpoint...)
 		if answeredAt := s.Endpoints[listed.ID]; answeredAt != "" {
-			endpoint = []string{cluster.SafeEndpoint(answeredAt)}
+			endpoint = []string{cluster.SafeEndpoint(config.Unaliased(s.Config, answeredAt))}
 		}
 		if isUp(s.Verdict.Member(listed.ID)) {
 			running = append(running, endpoint...)
@@ -69,7 +70,7 @@ func (s *Situation) ctl(words string) string { return cmp.Or(s.Ctl, "etcd-monito
 // etcdctlAt returns an etcdctl command line for one member, using the endpoint at which it responded. The
 // user's own endpoints are unsuitable, because they may point to a learner or to a member that is down.
 func (s *Situation) etcdctlAt(member cluster.ID, words string) string {
-	variables := "ETCDCTL_ENDPOINTS=" + display.ShellQuote(cluster.SafeEndpoint(s.Endpoints[member]))
+	variables := "ETCDCTL_ENDPOINTS=" + display.ShellQuote(cluster.SafeEndpoint(config.Unaliased(s.Config, s.Endpoints[member])))
 
 	// Use the credentials for operations, because these commands need the root role, which the monitoring
 	// user usually lacks.

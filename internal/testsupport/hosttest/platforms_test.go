@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
@@ -195,6 +196,40 @@ func TestDiagnoseFindsEtcdInIsolatedContainer(t *testing.T) {
 			m.Run("ip address add 172.17.0.1/24 dev docker0; ip link set docker0 up")
 			m.expect(diagnose, 5, "cluster_not_chosen", "boxed (process", "in a container", "using https://172.17.0.2:2379")
 		})
+	}
+}
+
+// TestEachMemberIsVerifiedForItsOwnName runs two of three members in containers. Each certificate covers only the
+// name that its member advertises.
+func TestEachMemberIsVerifiedForItsOwnName(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	m := bare(t)
+	m.place(m.ca.File, pki+"ca.crt")
+	m.Run("ln -s /usr/local/sbin/etcd /run/elsewhere; echo " + Address + " a.test b.test c.test >>/etc/hosts")
+
+	const initial = " --initial-cluster=a=http://" + Address + ":3380,b=http://" + Address + ":4380,c=http://" + Address + ":5380"
+	for _, e := range []struct{ name, port, program string }{
+		{name: "a", port: "33", program: "unshare --mount etcd"},
+		{name: "b", port: "43", program: "unshare --mount etcd"},
+		{name: "c", port: "53", program: "/run/elsewhere"},
+	} {
+		m.issue(m.ca, e.name, etcdtest.Cert{Hosts: []string{e.name + ".test"}})
+		urls := fmt.Sprintf(" --listen-client-urls=https://0.0.0.0:%[2]s79 --advertise-client-urls=https://%[1]s.test:%[2]s79"+
+			" --listen-peer-urls=http://%[3]s:%[2]s80 --initial-advertise-peer-urls=http://%[3]s:%[2]s80", e.name, e.port, Address)
+		files := fmt.Sprintf(tlsFlags, pki+"ca.crt", pki+e.name+".crt", pki+e.name+".key")
+		m.background(e.program+" --name="+e.name+" --data-dir=/run/"+e.name+initial+urls+files, e.port+"80")
+	}
+
+	etcdtest.Eventually(t, time.Minute, "all three are verified", func() bool {
+		report, _ := m.Try(diagnose)
+		return strings.Count(report, " healthy ") >= 3 && !strings.Contains(report, string(check.CertificateWrongName))
+	})
+
+	m.Run("pkill -KILL -x elsewhere")
+	report, _ := m.Try(diagnose + " --format=json")
+	if strings.Contains(report, "--tls-server-name") || strings.Contains(report, "endpoints=https://127.0.0.1") {
+		t.Errorf("a printed command cannot verify all members:\n%s", report)
 	}
 }
 
