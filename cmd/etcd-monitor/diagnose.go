@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,7 +15,6 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
-	"github.com/etcd-monitor/etcd-monitor/internal/change/ctl"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -175,14 +173,14 @@ func (f *diagnoseFlags) readLogs(ctx context.Context, file *config.File, stderr 
 	return report.Evidence, err
 }
 
-// ctlPrefix returns "etcd-monitor ctl" with the flags needed to reach the cluster, for use in suggested
-// commands. It prefers --config.file, because the file may contain operations credentials. If there is no
-// file, or if flags override the file's connection settings, it uses connection flags instead.
-func (s *settings) ctlPrefix(c config.Cluster) string {
+// connection returns how suggested commands reach the cluster. It prefers --config.file, because the file may
+// contain operations credentials. If there is no file, or if flags override the file's connection settings, it uses
+// connection flags instead.
+func (s *settings) connection(c config.Cluster) config.Connection {
 	if s.file == "" || s.overridesConnection() {
-		return c.Ctl()
+		return config.ConnectByFlags(c)
 	}
-	return ctl.CommandLine(s.file, c)
+	return config.ConnectByFile(s.file, c)
 }
 
 // unusedThresholds returns the threshold flags that have no effect on the diagnose and top commands.
@@ -292,7 +290,7 @@ func (r reporter) reports(ctx context.Context, views []fleet.View) []diagnose.Re
 		singleMember := len(v.Verdict.List) == 1 || !configs[name].DiscoverMembers
 		printable := host.PrintableConfig(config.WithoutAliases(configs[name], singleMember))
 		in := diagnose.Input{
-			View: v, Config: printable, Ctl: r.settings.ctlPrefix(printable), Compared: r.hashErrors != nil, HashFailure: r.hashErrors[name], Logs: r.logEvidence,
+			View: v, Config: printable, Connection: r.settings.connection(printable), Compared: r.hashErrors != nil, HashFailure: r.hashErrors[name], Logs: r.logEvidence,
 		}
 
 		if h := r.hosts[name]; h != nil {
@@ -303,9 +301,13 @@ func (r reporter) reports(ctx context.Context, views []fleet.View) []diagnose.Re
 			in.OtherPeers = h.askOtherPeers(ctx, configs[name], &v.Verdict)
 			in.Host, in.Logs = h.Host, h.logs
 			if h.discovered {
-				in.Ctl = in.Config.Ctl()
+				in.Connection = config.ConnectByFlags(in.Config)
+			} else if h.connection != nil {
+				in.Connection = *h.connection
 			}
-			in.Ctl = cmp.Or(h.ctlFor(&v.Verdict), in.Ctl)
+			if h.suggestsLocal(&v.Verdict) {
+				in.Connection = in.Connection.NamedLocally(h.localName).Local()
+			}
 
 			// The printed variables must not turn off the verification in a shell from which a password will be sent.
 			if h.acceptsAutoTLS && slices.ContainsFunc(v.Health.Findings, needsLogin) {

@@ -59,7 +59,7 @@ func checkOutputsAgree(t *testing.T, id check.ID, log string) {
 		t.Fatal(err)
 	}
 
-	diagnosed := diagnose.New(diagnose.Input{Now: now, Ctl: "etcd-monitor ctl", Logs: report.Evidence})
+	diagnosed := diagnose.New(diagnose.Input{Now: now, Logs: report.Evidence})
 	i := slices.IndexFunc(diagnosed.Findings, func(f check.Finding) bool { return f.ID == id })
 	if i < 0 || len(diagnosed.Findings[i].Steps) == 0 {
 		t.Fatalf("diagnose has %+v", diagnosed.Findings)

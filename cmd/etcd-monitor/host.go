@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -22,22 +21,15 @@ type localCluster struct {
 	// discovered is true if the endpoints were read from a local member's settings. It is false if the default
 	// endpoint is used.
 	discovered bool
-	// ctl is the prefix for the ctl commands that a report suggests. See ctlFor.
-	ctl string
-	// localCtlWorks is true if "ctl --local" would select the member that listens on the default endpoint.
+	// connection is how the commands that a report suggests reach the default endpoint.
+	connection *config.Connection
+	// localCtlWorks is true if "ctl --local" would select this cluster, given localName.
 	localCtlWorks    bool
+	localName        string     // the value of --cluster, if the host has several
 	acceptsAutoTLS   bool       // see acceptAutoTLS
 	verifiedTLS      config.TLS // the settings that acceptAutoTLS has replaced
 	logs             check.Logs
 	inspectedMembers []*host.Member // the members that collectEvidence has already processed
-}
-
-// localCtl returns the prefix for ctl commands that find the cluster on this host.
-func (h *localCluster) localCtl() string {
-	if h.acceptsAutoTLS {
-		return "etcd-monitor ctl --local --insecure-skip-tls-verify"
-	}
-	return "etcd-monitor ctl --local"
 }
 
 // discoverLocalClusters looks for etcd on this host. It returns the configuration with the discovered
@@ -58,13 +50,13 @@ func (s *settings) discoverLocalClusters(ctx context.Context, file *config.File)
 			base.Site = defaultMember.Site
 		}
 
-		h := &localCluster{Host: defaultHost, ctl: s.ctlPrefix(base)}
+		h := &localCluster{Host: defaultHost, connection: new(s.connection(base))}
 		if defaultMember != nil { // Use the member's certificates, because its peers may require TLS.
 			// If the member runs in a container, omit its certificates from suggested commands, because their paths
 			// are valid only in this process.
 			base = h.acceptAutoTLS(defaultMember.WithTLS(base), base)
 			if !defaultMember.InContainer {
-				h.ctl = s.ctlPrefix(base)
+				h.connection = new(s.connection(base))
 			}
 		}
 		h.localCtlWorks = len(hosts) == 1 && slices.Contains(hosts[0].Members, defaultMember) && s.file == "" && !s.overridesConnection()
@@ -84,11 +76,9 @@ func (s *settings) discoverLocalClusters(ctx context.Context, file *config.File)
 		// For a stopped member, --local reads the peers from the data directory. The suggested steps may move that
 		// directory, so do not suggest --local in that case.
 		m := h.Members[0]
-		if !m.Foreign && !m.InContainer && (m.Process != nil || len(c.Endpoints) == 1) && s.file == "" && !s.overridesConnection() {
-			h.ctl = h.localCtl()
-			if len(clusters) > 1 {
-				h.ctl += " --cluster=" + display.ShellQuote(c.Name)
-			}
+		h.localCtlWorks = !m.Foreign && !m.InContainer && (m.Process != nil || len(c.Endpoints) == 1) && s.file == "" && !s.overridesConnection()
+		if len(clusters) > 1 {
+			h.localName = c.Name
 		}
 		if !m.GetsLogin() && (base.Auth.Enabled() || base.TLS.Enabled) {
 			h.note("Your credentials and certificates were not used for " + m.Describe() +
@@ -141,15 +131,12 @@ func (h *localCluster) vantage() cluster.Vantage {
 // described by any trusted file.
 func (h *localCluster) unverified() bool { return h.Members[0].Foreign || h.Members[0].InContainer }
 
-// ctlFor returns the prefix for the ctl commands that a report suggests. It returns "" if they should use
-// the usual connection flags.
-func (h *localCluster) ctlFor(v *cluster.Verdict) string {
+// suggestsLocal reports whether the ctl commands in a report should use --local.
+func (h *localCluster) suggestsLocal(v *cluster.Verdict) bool {
 	// Recovering from a lost quorum requires the member's systemd unit and file paths, which ctl only gets with
 	// --local.
-	if h.localCtlWorks && h.vantage() == cluster.OnDefaultMemberHost && !cluster.IsTrue(v.HasQuorum) && len(v.List) > 1 {
-		return h.localCtl()
-	}
-	return h.ctl
+	mayNeedRecovery := h.vantage() == cluster.OnDefaultMemberHost && !cluster.IsTrue(v.HasQuorum) && len(v.List) > 1
+	return h.localCtlWorks && (h.discovered || mayNeedRecovery)
 }
 
 // askUnlistedPeers looks for other parts of the cluster. A member that was restored on its own has no peers in

@@ -127,7 +127,7 @@ func (c *censusCommand) countCluster(ctx context.Context, stderr io.Writer) (*ce
 	if err := facts.CheckSnapshotSpace(); err != nil {
 		return nil, fmt.Errorf("no snapshot was taken, because the database could reach its quota while one is being taken: %w. Use an existing backup instead: "+
 			"etcd-monitor ctl census FILE. If you have no backup, estimate the prefix sizes with this read-only command: "+
-			"`%s repair nospace --dry-run`", err, c.target.commandPrefix(cluster.Settings()))
+			"`%s repair nospace --dry-run`", err, c.target.connection(cluster.Settings()).Ctl())
 	}
 
 	directory, done, err := backup.TempDir(cmp.Or(c.workDir, os.TempDir()), "etcd-monitor-census")

@@ -123,7 +123,7 @@ func (s *snapshotRestore) configuredCtlPrefix(ctx context.Context) string {
 	if err != nil || t.loadedConfig == nil || !t.loadedConfig.HasExplicitEndpoints() { // A broken configuration must not block a restore.
 		return ""
 	}
-	return CommandLine(t.file, c)
+	return config.ConnectByFile(t.file, c).Ctl()
 }
 
 // plan returns the plan for restoring the backup. The member list comes from --initial-cluster, the backup

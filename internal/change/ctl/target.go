@@ -15,7 +15,6 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
@@ -304,51 +303,38 @@ func schemelessUseTLS(first string, secure bool) bool {
 	return secure
 }
 
-// commandPrefix returns the shell-quoted prefix of a ctl command line that connects to the same cluster c. The
-// prefix contains the configuration file and the flags that override it, or all connection settings if there
-// is no file or --local was given. It never contains the password.
-func (t *target) commandPrefix(c config.Cluster) string {
+// connection returns how printed commands reach the cluster c of this command.
+func (t *target) connection(c config.Cluster) config.Connection {
 	c = config.WithoutAliases(c, false)
-	bare := t.file == "" || t.local // Avoid --local, because the printed steps may remove the local member.
-	words := []string{"etcd-monitor", "ctl"}
-	for _, f := range []struct {
-		name, value string
-		needed      bool
-	}{
-		{name: "config.file", value: t.file, needed: !bare},
-		{name: "cluster", value: c.Name, needed: !bare},
-		{name: "login", value: t.login, needed: t.login == loginMonitor},
-		{name: "platform", value: cmp.Or(t.platform, string(c.Site.Name)), needed: bare || t.platform != ""},
-		{name: "endpoints", value: strings.Join(c.Endpoints, ","), needed: bare || len(t.endpoints) > 0 || t.srvDomain != ""},
-		{name: "cacert", value: c.TLS.CAFile, needed: bare || t.cacert != ""},
-		{name: "cert", value: c.TLS.CertFile, needed: bare || t.cert != ""},
-		{name: "key", value: c.TLS.KeyFile, needed: bare || t.key != ""},
-		{name: "tls-server-name", value: c.TLS.ServerName, needed: bare || t.serverName != ""},
-		{name: "dial-timeout", value: c.RaisedDialTimeout(), needed: bare || t.dialTimeout > 0},
-		{name: "insecure-skip-tls-verify", value: "true", needed: bare && c.TLS.InsecureSkipVerify || t.skipVerify},
-		{name: "user", value: c.Auth.Username, needed: bare || t.user != ""},
-	} {
-		if f.needed && f.value != "" {
-			words = append(words, "--"+f.name+"="+display.ShellQuote(f.value))
-		}
+
+	connection := config.ConnectByFile(t.file, c, t.overridingFlags()...)
+	if t.file == "" || t.local { // Avoid --local, because the printed steps may remove the local member.
+		connection = config.ConnectByFlags(c)
 	}
-	return strings.Join(words, " ")
+	if t.login == loginMonitor {
+		connection = connection.AsMonitor()
+	}
+	return connection
 }
 
-// CommandLine returns the shell-quoted prefix of a ctl command line for cluster c in the given configuration file.
-func CommandLine(file string, c config.Cluster) string { return (&target{file: file}).commandPrefix(c) }
-
-// commandPrefixFunc returns a function that builds the ctl command prefix for c. If the function is given any
-// endpoints, they replace c's endpoints.
-func (t *target) commandPrefixFunc(c config.Cluster) func(endpoints []string) string {
-	return func(endpoints []string) string {
-		if len(endpoints) == 0 {
-			return t.commandPrefix(c)
+// overridingFlags returns the names of the flags that override the configured connection.
+func (t *target) overridingFlags() (names []string) {
+	for name, isGiven := range map[string]bool{
+		"platform":                 t.platform != "",
+		"endpoints":                len(t.endpoints) > 0 || t.srvDomain != "",
+		"cacert":                   t.cacert != "",
+		"cert":                     t.cert != "",
+		"key":                      t.key != "",
+		"tls-server-name":          t.serverName != "",
+		"user":                     t.user != "",
+		"insecure-skip-tls-verify": t.skipVerify,
+		"dial-timeout":             t.dialTimeout > 0,
+	} {
+		if isGiven {
+			names = append(names, name)
 		}
-		direct, there := *t, c
-		direct.endpoints, there.Endpoints = endpoints, endpoints
-		return direct.commandPrefix(there)
 	}
+	return names
 }
 
 // auth returns the credentials from --auth-jwt-token or --user. The value of --user may include the password.
@@ -390,7 +376,9 @@ func (t *target) open(ctx context.Context) (*ops.Cluster, ops.Facts, error) {
 	if u, err := user.Current(); err == nil {
 		by = u.Username
 	}
-	c, err := ops.Open(ops.Options{Cluster: settings, By: by, Ctl: t.commandPrefixFunc(settings), TrustedMember: t.trustedMember, Local: t.localMembers[settings.Name]})
+	c, err := ops.Open(ops.Options{
+		Cluster: settings, By: by, Printed: t.connection(settings), TrustedMember: t.trustedMember, Local: t.localMembers[settings.Name],
+	})
 	if err != nil {
 		return nil, ops.Facts{}, err
 	}

@@ -17,7 +17,7 @@ func TestCommandPrefixSelectsSameCluster(t *testing.T) {
 		"etcd-monitor ctl --config.file=f.yml --cluster=east":                                     {file: "f.yml"},
 		"etcd-monitor ctl --config.file=f.yml --cluster=east --endpoints=https://a:1,https://b:1": {file: "f.yml", endpoints: []string{"a:1,b:1"}},
 	} {
-		if got := in.commandPrefix(c); got != want {
+		if got := in.connection(c).Ctl(); got != want {
 			t.Errorf("%s, want %s", got, want)
 		}
 	}

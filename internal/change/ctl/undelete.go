@@ -150,7 +150,7 @@ func (u *undeleteCommand) run(ctx context.Context, stdout, stderr io.Writer) (er
 		return err
 	}
 	defer u.cluster.Close()
-	u.request.Ctl = u.target.commandPrefix(u.cluster.Settings())
+	u.request.Ctl = u.target.connection(u.cluster.Settings()).Ctl()
 
 	// If the cluster's state already rules out any change, refuse before taking a snapshot.
 	if p := (ops.Undelete{}).Plan(u.facts); len(p.Refusals) > 0 {

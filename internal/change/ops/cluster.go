@@ -42,8 +42,8 @@ type Options struct {
 	By       string         // the user who started the operation, recorded in the lock
 	Logger   *slog.Logger
 	Timeouts Timeouts // the zero value means DefaultTimeouts
-	// Ctl, TrustedMember and Local are copied to the [Facts] fields of the same names.
-	Ctl           func(endpoints []string) string
+	// Printed, TrustedMember and Local are copied to the [Facts] fields of the same names.
+	Printed       config.Connection
 	TrustedMember string
 	Local         *host.Member
 }
@@ -133,7 +133,7 @@ func (c *Cluster) observe(ctx context.Context) (Facts, error) {
 	}
 	f.Local = c.opts.Local
 	f.Findings = c.observer.Mark().At(f.Now).Findings
-	f.Connection, f.Ctl, f.TrustedMember, f.Endpoints = c.opts.Cluster, c.opts.Ctl, c.opts.TrustedMember, map[cluster.ID]string{}
+	f.Connection, f.Printed, f.TrustedMember, f.Endpoints = c.opts.Cluster, c.opts.Printed, c.opts.TrustedMember, map[cluster.ID]string{}
 	for _, e := range c.observer.Members() {
 		f.Endpoints[e.Member] = cmp.Or(f.Endpoints[e.Member], e.URL)
 	}

@@ -46,8 +46,8 @@ func TestPlansUseHashesToFindCorruptMember(t *testing.T) {
 	added := AddToCluster{Member: "new", PeerURLs: []string{"http://new:2380"}}
 	const (
 		join     = "add_learner m3, await_member m3, promote_member m3"
-		replace3 = "`ctl member replace m3 m3 --peer-urls=http://m3:2380`"
-		move     = "m1 has different data from m2 and m3|`ctl at-m1 move-leader 2`"
+		replace3 = "`etcd-monitor ctl member replace m3 m3 --peer-urls=http://m3:2380`"
+		move     = "m1 has different data from m2 and m3|`etcd-monitor ctl --endpoints=at-m1 move-leader 2`"
 	)
 	for _, c := range []struct {
 		name  string
@@ -70,34 +70,34 @@ func TestPlansUseHashesToFindCorruptMember(t *testing.T) {
 
 		{"the blamed follower", again("m2"), healthy(3, corrupt, hashed("aab")), "refused: m2 cannot be removed: it has the right data|" + replace3},
 		{"a good one, while the other is stopped", RemoveFromCluster{"m2"}, healthy(5, corrupt, down(3), hashed("aa-aa")), "refused: m2 cannot be removed|" + replace3},
-		{"a good one, while all agree", RemoveFromCluster{"m2"}, healthy(3, corrupt, hashed("aaa")), "refused: m2 cannot be removed|`ctl repair corrupt`"},
+		{"a good one, while all agree", RemoveFromCluster{"m2"}, healthy(3, corrupt, hashed("aaa")), "refused: m2 cannot be removed|`etcd-monitor ctl repair corrupt`"},
 		{"the leader is corrupt", again("m2"), healthy(3, corrupt, hashed("baa")), "refused: |" + move},
 		{"the corrupt leader itself", RemoveFromCluster{"m1"}, healthy(3, corrupt, hashed("baa")), "refused: |" + move},
 		{"the leader differs without an alarm", added, healthy(3, hashed("baa")), "refused: |" + move},
-		{"a learner is promoted", Promote{"m4"}, healthy(4, learner(4), hashed("baa-")), "refused: |`ctl member remove m4`"},
-		{"the data were not compared", again("m3"), healthy(3, corrupt), "refused: |`ctl repair corrupt`"},
-		{"the alarm came later", added, healthy(3, hashed("aaa"), corrupt), "refused: |`ctl repair corrupt`"},
-		{"a mistyped name", Replace{"m9", added}, healthy(3, corrupt, hashed("aaa")), "refused: the cluster has no member|`ctl member add new --peer-urls=http://new:2380 --promote`"},
-		{"anything else", HandOver{"m2"}, healthy(3, corrupt), "refused: |`ctl repair corrupt`"},
+		{"a learner is promoted", Promote{"m4"}, healthy(4, learner(4), hashed("baa-")), "refused: |`etcd-monitor ctl member remove m4`"},
+		{"the data were not compared", again("m3"), healthy(3, corrupt), "refused: |`etcd-monitor ctl repair corrupt`"},
+		{"the alarm came later", added, healthy(3, hashed("aaa"), corrupt), "refused: |`etcd-monitor ctl repair corrupt`"},
+		{"a mistyped name", Replace{"m9", added}, healthy(3, corrupt, hashed("aaa")), "refused: the cluster has no member|`etcd-monitor ctl member add new --peer-urls=http://new:2380 --promote`"},
+		{"anything else", HandOver{"m2"}, healthy(3, corrupt), "refused: |`etcd-monitor ctl repair corrupt`"},
 
-		{"all differ", again("m3"), healthy(3, hashed("abc")), "refused: |3 different copies|`ctl repair corrupt --trust=MEMBER`"},
+		{"all differ", again("m3"), healthy(3, hashed("abc")), "refused: |3 different copies|`etcd-monitor ctl repair corrupt --trust=MEMBER`"},
 		{"the blamed follower was stopped", again("m2"), healthy(3, corrupt, down(2), hashed("b-a")), "refused: |no majority|m2 could not be compared: it is not responding"},
 		{"two of five agree", RepairCorrupt{}, healthy(5, corrupt, down(4), down(5), hashed("aab--")), "refused: found no majority|one on m1 and m2, one on m3"},
 		{"the only voter", RepairCorrupt{}, healthy(1, func(f *Facts) { f.StrayAlarms = []cluster.Alarm{{Type: cluster.Corrupt}} }, hashed("a")), "refused: |--trust=MEMBER"},
 		{"one of two is trusted", RemoveFromCluster{"m2"}, healthy(2, corrupt, trust("m1"), hashed("ab")), "remove_member m2, disarm_corrupt"},
-		{"the quorum needs the corrupt one", RepairCorrupt{}, healthy(3, corrupt, down(2), trust("m1"), hashed("a-b")), "refused: |`ctl member remove m2 --trust=m1`"},
+		{"the quorum needs the corrupt one", RepairCorrupt{}, healthy(3, corrupt, down(2), trust("m1"), hashed("a-b")), "refused: |`etcd-monitor ctl member remove m2 --trust=m1`"},
 		{"a minority is trusted", again("m3"), healthy(3, trust("m1"), hashed("baa")), "refused: |the data on m1 does not match the data on a majority"},
 		{"a dead member is trusted", RepairCorrupt{}, healthy(3, corrupt, down(2), trust("m2"), hashed("a-b")), "refused: --trust: |it is not responding"},
 
 		{"a running learner is replaced, 3.5", again("m3"), healthy(3, learner(3), release("3.5.35")), "remove_member m3, " + join},
-		{"a dead learner is in the way", again("m3"), healthy(4, down(3), learner(4), down(4)), "refused: |is not responding; remove it with `ctl member remove m4`"},
+		{"a dead learner is in the way", again("m3"), healthy(4, down(3), learner(4), down(4)), "refused: |is not responding; remove it with `etcd-monitor ctl member remove m4`"},
 		{"a working member keeps its address", again("m3"), healthy(3), "refused: |stop that member and replace it"},
 		{"but not if the quorum needs it", again("m2"), healthy(2), "refused: |which the quorum needs: choose another"},
-		{"the only member is removed", RemoveFromCluster{"m1"}, healthy(1), "refused: |`ctl member replace m1 NAME --peer-urls=URL`"},
-		{"a dead member has to go first", RemoveFromCluster{"m2"}, healthy(3, down(3)), "refused: |`ctl member remove m3`"},
+		{"the only member is removed", RemoveFromCluster{"m1"}, healthy(1), "refused: |`etcd-monitor ctl member replace m1 NAME --peer-urls=URL`"},
+		{"a dead member has to go first", RemoveFromCluster{"m2"}, healthy(3, down(3)), "refused: |`etcd-monitor ctl member remove m3`"},
 		{"the quorum would need an unseen learner", Promote{"m2"}, healthy(2, learner(2), unreached(2)), "refused: |add its client URL"},
 		{"it would not", Promote{"m4"}, healthy(4, learner(4), unreached(4)), "promote_member m4"},
-		{"no quorum", RemoveFromCluster{"m3"}, healthy(3, func(f *Facts) { f.HasQuorum = cluster.Known(false) }), "refused: |[quorum_lost]|`ctl repair quorum`"},
+		{"no quorum", RemoveFromCluster{"m3"}, healthy(3, func(f *Facts) { f.HasQuorum = cluster.Known(false) }), "refused: |[quorum_lost]|`etcd-monitor ctl repair quorum`"},
 		{
 			"and its cause",
 			RemoveFromCluster{"m2"},

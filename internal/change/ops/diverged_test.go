@@ -89,7 +89,7 @@ func TestUnknownStateIsNotReportedAsNothingToDo(t *testing.T) {
 // Waiting does not shrink a healthy member that stores more than the others.
 func TestOversizedMemberPromptsDataComparison(t *testing.T) {
 	f := healthy(3, sized(8, 8, 1), sized(399, 399, 2, 3))
-	if got := f.checkSpace(RepairNoSpace{}).Error(); strings.Contains(got, "Wait") || !strings.Contains(got, "  ctl repair corrupt\n") {
+	if got := f.checkSpace(RepairNoSpace{}).Error(); strings.Contains(got, "Wait") || !strings.Contains(got, "  etcd-monitor ctl repair corrupt\n") {
 		t.Error(got)
 	}
 }

@@ -53,7 +53,7 @@ func TestDowngradePlanChecksTargetVersion(t *testing.T) {
 		{"just after an upgrade", "3.6", healthy(3, stored("3.6.0")), "m1 still uses the storage format of etcd 3.6; try again"},
 		{"a member is down", "3.6", healthy(3, down(3)), "m3: it is not responding"},
 		{"a member has never started", "3.6", healthy(3, unstarted(3)), "it was added but has never started"},
-		{"a learner", "3.6", healthy(4, learner(4)), "`ctl member promote m4`"},
+		{"a learner", "3.6", healthy(4, learner(4)), "`etcd-monitor ctl member promote m4`"},
 		{"without a quorum", "3.6", healthy(3, func(f *Facts) { f.HasQuorum = cluster.Known(false) }), "lost its quorum"},
 		{"enabled", "3.6", healthy(3, release("3.6.16"), only(3, release("3.7.3")), downgrading("3.6.0")), ""},
 		{"enabled, while a member restarts", "3.6", healthy(3, down(1), downgrading("3.6.0")), "do not restart another member now: m1 is not responding"},

@@ -48,10 +48,8 @@ type Facts struct {
 	// Local is the member on this host, or nil if it was not looked up. Advice is adapted to the way this
 	// member is configured.
 	Local *host.Member
-	// Ctl returns the prefix of a ctl command line for this cluster, including the user's connection flags.
-	// If endpoints is not empty, it replaces the user's endpoints. A nil Ctl means that the connection
-	// settings come from the environment.
-	Ctl func(endpoints []string) string
+	// Printed is how printed commands reach this cluster. The zero value leaves that to their environment.
+	Printed config.Connection
 }
 
 // unhealthyReason returns why the cluster cannot rely on a member, or "" if it is

@@ -252,7 +252,7 @@ func (c *Cluster) explainReadError(err error) error {
 
 // quotedCommand formats a ctl command for this cluster in backticks, for use in a message.
 func (c *Cluster) quotedCommand(command string) string {
-	return (&Facts{Ctl: c.opts.Ctl}).quotedCommand(command)
+	return (&Facts{Printed: c.opts.Printed}).quotedCommand(command)
 }
 
 // Holders returns the holders of the cluster lock. The result is empty if the lock is free.

@@ -56,27 +56,27 @@ func TestMembershipPlansRefuseWhatEtcdWouldReject(t *testing.T) {
 		{"two of five are dead", Replace{"m4", added}, healthy(5, down(4), down(5)), replaced},
 		{"two of five, from 3.6.11 on", Replace{"m4", added}, healthy(5, down(4), down(5), release("3.6.11")), replaced},
 		{"two of five, from 3.5.30 on", Replace{"m4", added}, healthy(5, down(4), down(5), release("3.5.30")), replaced},
-		{"two of five, before 3.6.11", Replace{"m4", added}, healthy(5, down(4), down(5), release("3.6.10")), "refused: m4 cannot be replaced|4 of 4|m5: it is not responding|`ctl member remove m5`"},
-		{"two of five, before 3.5.30", Replace{"m4", added}, healthy(5, down(4), down(5), release("3.5.29")), "refused: m4 cannot be replaced|`ctl member remove m5`"},
-		{"two of five, 3.4", Replace{"m4", added}, healthy(5, down(4), down(5), release("3.4.45")), "refused: m4 cannot be replaced|`ctl member remove m5`"},
+		{"two of five, before 3.6.11", Replace{"m4", added}, healthy(5, down(4), down(5), release("3.6.10")), "refused: m4 cannot be replaced|4 of 4|m5: it is not responding|`etcd-monitor ctl member remove m5`"},
+		{"two of five, before 3.5.30", Replace{"m4", added}, healthy(5, down(4), down(5), release("3.5.29")), "refused: m4 cannot be replaced|`etcd-monitor ctl member remove m5`"},
+		{"two of five, 3.4", Replace{"m4", added}, healthy(5, down(4), down(5), release("3.4.45")), "refused: m4 cannot be replaced|`etcd-monitor ctl member remove m5`"},
 		{"a member of an old release is left", Replace{"m4", added}, healthy(5, down(4), down(5), func(f *Facts) { f.Members[1].Status.Version = "3.5.9" }), "refused: m4 cannot be replaced|etcd 3.5.9"},
-		{"a dead voter, and a learner", Replace{"m4", added}, healthy(5, down(4), learner(5)), "refused: m4 cannot be replaced|m5: it is a learner|`ctl member promote m5`|`ctl member remove m5`"},
-		{"a dead voter, and a learner that never started", Replace{"m4", added}, healthy(5, down(4), learner(5), unstarted(5)), "refused: m4 cannot be replaced|5 (c, http://m5:2380)|`ctl member remove 5`"},
+		{"a dead voter, and a learner", Replace{"m4", added}, healthy(5, down(4), learner(5)), "refused: m4 cannot be replaced|m5: it is a learner|`etcd-monitor ctl member promote m5`|`etcd-monitor ctl member remove m5`"},
+		{"a dead voter, and a learner that never started", Replace{"m4", added}, healthy(5, down(4), learner(5), unstarted(5)), "refused: m4 cannot be replaced|5 (c, http://m5:2380)|`etcd-monitor ctl member remove 5`"},
 		{"a dead learner is replaced", Replace{"m4", added}, healthy(4, learner(4), down(4), release("3.5.9")), replaced},
 		{"one of two dead learners is replaced", Replace{"m4", added}, healthy(5, learner(4), learner(5), down(4)), replaced},
 		{"a healthy voter, and a learner", Replace{"m2", added}, healthy(4, learner(4)), "add_learner new, await_member new, promote_member new, remove_member m2"},
 		{"a healthy voter, and a learner, 3.5", Replace{"m2", added}, healthy(4, learner(4), release("3.5.35")), "refused: m2 cannot be replaced|m4: it is a learner"},
 		{"a single member is replaced", Replace{"m1", added}, healthy(1), "add_learner new, await_member new, promote_member new, move_leader m1, remove_member m1"},
 
-		{"one of three is dead", added, healthy(3, down(3)), "refused: |3 of 3|m3: it is not responding|`ctl member remove m3`"},
+		{"one of three is dead", added, healthy(3, down(3)), "refused: |3 of 3|m3: it is not responding|`etcd-monitor ctl member remove m3`"},
 		{"one of five is dead", added, healthy(5, down(3)), "add_learner new"},
-		{"one of five is dead, 3.4", added, healthy(5, down(3), release("3.4.23")), "refused: |5 of 5|`ctl member remove m3`"},
-		{"a second learner, 3.4", added, healthy(4, learner(4), release("3.4.23")), "refused: |m4: it is a learner|`ctl member promote m4`"},
+		{"one of five is dead, 3.4", added, healthy(5, down(3), release("3.4.23")), "refused: |5 of 5|`etcd-monitor ctl member remove m3`"},
+		{"a second learner, 3.4", added, healthy(4, learner(4), release("3.4.23")), "refused: |m4: it is a learner|`etcd-monitor ctl member promote m4`"},
 		{"a second learner, 3.6", added, healthy(4, learner(4), release("3.6.0")), "add_learner new"},
-		{"a voter has never started", added, healthy(4, unstarted(4)), "refused: 4 (c, http://m4:2380): it was added but has never started; start it, or|`ctl member remove 4`"},
+		{"a voter has never started", added, healthy(4, unstarted(4)), "refused: 4 (c, http://m4:2380): it was added but has never started; start it, or|`etcd-monitor ctl member remove 4`"},
 		{"the same one again", AddToCluster{Member: "c", PeerURLs: []string{"http://new:2380"}}, healthy(4, learner(4), unstarted(4)), "refused: there is already a member 4 (c, http://m4:2380)"},
 
-		{"the only member has its peers on localhost", AddToCluster{"new", []string{"http://new:2380"}, true}, healthy(1, at(1, "http://localhost:2380")), "refused: |m1 has the peer URL http://localhost:2380|`ctl member update m1 --peer-urls=http://ADDRESS:2380`"},
+		{"the only member has its peers on localhost", AddToCluster{"new", []string{"http://new:2380"}, true}, healthy(1, at(1, "http://localhost:2380")), "refused: |m1 has the peer URL http://localhost:2380|`etcd-monitor ctl member update m1 --peer-urls=http://ADDRESS:2380`"},
 		{"the update", UpdatePeerURLs{"m1", []string{"http://10.0.0.1:2380"}}, healthy(1, at(1, "http://localhost:2380")), "update_member m1"},
 		{"nothing to update", UpdatePeerURLs{"m1", []string{"http://m1:2380"}}, healthy(3), ""},
 		{"an update that risks the quorum", UpdatePeerURLs{"m1", []string{"http://10.0.0.1:2380"}}, healthy(3, down(3)), "refused: the quorum would be lost|m3: it is not responding"},
@@ -176,7 +176,7 @@ func TestFailedReplaceListsRemainingCommands(t *testing.T) {
 	o := Replace{"m3", AddToCluster{Member: "m3", PeerURLs: []string{"http://m3:2380"}}}
 	r := runner{client: s, timeouts: Timeouts{Check: 20 * time.Millisecond, Settle: 20 * time.Millisecond}}
 	result, err := r.run(t.Context(), o, o.Plan(s.facts))
-	const want = "connection lost. So far, m3 was removed. To continue: `ctl member add m3 --peer-urls=http://m3:2380`, then start m3, then `ctl member promote m3`"
+	const want = "connection lost. So far, m3 was removed. To continue: `etcd-monitor ctl member add m3 --peer-urls=http://m3:2380`, then start m3, then `etcd-monitor ctl member promote m3`"
 	if err == nil || !strings.HasSuffix(err.Error(), want) || result.Error != err.Error() {
 		t.Errorf("%v\nwant %s", err, want)
 	}

@@ -11,17 +11,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// ctl returns the prefix of the ctl commands that appear in messages. Any given endpoints replace the user's
-// endpoints.
-func (f *Facts) ctl(endpoints ...string) string {
-	switch {
-	case f.Ctl != nil:
-		return f.Ctl(endpoints)
-	case len(endpoints) > 0:
-		return "etcd-monitor ctl --endpoints=" + display.ShellQuote(cluster.SafeEndpoint(strings.Join(endpoints, ",")))
-	}
-	return "etcd-monitor ctl"
-}
+// Ctl returns the prefix of the ctl commands that appear in messages and plans. Any given endpoints replace the
+// user's endpoints.
+func (f *Facts) Ctl(endpoints []string) string { return f.Printed.At(endpoints...).Ctl() }
+
+func (f *Facts) ctl(endpoints ...string) string { return f.Ctl(endpoints) }
 
 // quotedCommand formats a ctl command in backticks, for use in a message.
 func (f *Facts) quotedCommand(words ...string) string {

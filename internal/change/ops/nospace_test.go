@@ -28,7 +28,7 @@ func quota(id cluster.ID, mib float64) change {
 // TestCheckSpaceExplainsWhyAlarmStaysActive: after the compaction and the defragmentations, the advice names the cause
 // that is left, and no other.
 func TestCheckSpaceExplainsWhyAlarmStaysActive(t *testing.T) {
-	const again = "Then repeat the repair:\n       CTL repair nospace --allow-outage"
+	const again = "Then repeat the repair:\n       etcd-monitor ctl repair nospace --allow-outage"
 	cures := []string{"etcdutl defrag", "del --prefix", "--quota-backend-bytes=", "Compact those too", "has caught up", "alarm disarm"}
 	for _, c := range []struct {
 		name  string
@@ -37,19 +37,18 @@ func TestCheckSpaceExplainsWhyAlarmStaysActive(t *testing.T) {
 		want  []string
 	}{
 		{"current keys", 0, healthy(3, sized(399, 399, 1, 2, 3)), []string{
-			"  CTL snapshot save --no-proof --leave-room etcd-backups/ && CTL del --prefix PREFIX\n", "in a pod", "--config-file", again,
+			"  etcd-monitor ctl snapshot save --no-proof --leave-room etcd-backups/ && etcd-monitor ctl del --prefix PREFIX\n", "in a pod", "--config-file", again,
 		}},
 		{"objects of Kubernetes", 0, healthy(1, sized(399, 399, 1), func(f *Facts) { f.Kubernetes = true }), []string{"snapshot save", "with kubectl", again}},
 		{"current keys, also on a learner", 0, healthy(2, learner(1), sized(399, 399, 1, 2)), []string{"del --prefix", again}},
 		{"kept revisions", 50, healthy(3, sized(399, 399, 1, 2, 3)), []string{"the last 50 revisions", "Compact those too", again}},
-		{"a learner", 0, healthy(2, learner(2), sized(8, 8, 1), sized(399, 399, 2)), []string{"etcdutl defrag", "  CTL member remove m2\n", again}},
+		{"a learner", 0, healthy(2, learner(2), sized(8, 8, 1), sized(399, 399, 2)), []string{"etcdutl defrag", "  etcd-monitor ctl member remove m2\n", again}},
 		{"a voter that was skipped", 0, healthy(3, sized(8, 8, 1, 2), sized(399, 9, 3)), []string{"of m3", "has caught up", again}},
 		{"a smaller quota", 0, healthy(3, sized(99, 99, 1, 2, 3), quota(2, 100)), []string{"host of m2, set etcd's --quota-backend-bytes=419430400", again}},
 		{"a learner with a smaller quota", 0, healthy(2, learner(2), sized(99, 99, 1, 2), quota(2, 100)), []string{"--quota-backend-bytes=419430400"}},
 		{"the others have no quota", 0, healthy(2, quota(1, math.Inf(1)), sized(399, 399, 1, 2)), []string{"--quota-backend-bytes=-1", "--config-file"}},
 		{"an unknown quota", 0, healthy(1, func(f *Facts) { clear(f.Quotas) }), []string{"--allow-outage --db-quota-bytes=SIZE`"}},
 	} {
-		c.facts.Ctl = func([]string) string { return "CTL" }
 		err := c.facts.checkSpace(RepairNoSpace{Keep: c.keep, Outage: true})
 		if _, final := errors.AsType[finalError](err); !final {
 			t.Errorf("%s: %v is worth waiting for", c.name, err)
@@ -87,10 +86,10 @@ func TestRefusedOrPartialPlanAdvisesWhatToDo(t *testing.T) {
 		facts        Facts
 		plan, advice string // the start of the plan, and a part of its advice
 	}{
-		{"the only member", RepairNoSpace{Keep: 5}, healthy(1, full), "refused", "`CTL repair nospace --keep-revisions=5 --allow-outage`"},
-		{"slow watchers", RepairNoSpace{}, healthy(3, full, slowWatcher), "refused", "`CTL repair nospace --ignore-watchers`"},
-		{"both", RepairNoSpace{}, healthy(2, full, slowWatcher), "refused", "`CTL repair nospace --allow-outage --ignore-watchers`"},
-		{"a member is down", RepairNoSpace{}, healthy(3, full, down(3)), "refused", "`CTL repair nospace --allow-outage`"},
+		{"the only member", RepairNoSpace{Keep: 5}, healthy(1, full), "refused", "`etcd-monitor ctl repair nospace --keep-revisions=5 --allow-outage`"},
+		{"slow watchers", RepairNoSpace{}, healthy(3, full, slowWatcher), "refused", "`etcd-monitor ctl repair nospace --ignore-watchers`"},
+		{"both", RepairNoSpace{}, healthy(2, full, slowWatcher), "refused", "`etcd-monitor ctl repair nospace --allow-outage --ignore-watchers`"},
+		{"a member is down", RepairNoSpace{}, healthy(3, full, down(3)), "refused", "`etcd-monitor ctl repair nospace --allow-outage`"},
 		{"and that is accepted", RepairNoSpace{Outage: true}, healthy(3, full, down(3)), "compact, defragment m2", "m3 is down"},
 		{"the alarm of a removed member", RepairNoSpace{}, healthy(1, removed, sized(9, 8, 1)), "disarm", "its cause is gone"},
 		{"nothing compacts", RepairNoSpace{}, healthy(3, full), "compact", "retention=1h (or ETCD_AUTO_COMPACTION_RETENTION=1h)"},
@@ -98,13 +97,12 @@ func TestRefusedOrPartialPlanAdvisesWhatToDo(t *testing.T) {
 		{"a new address", UpdatePeerURLs{"m3", []string{"http://new:2380"}}, healthy(3), "update_member", "ETCD_ADVERTISE_CLIENT_URLS"},
 		{"a full learner", RepairNoSpace{}, healthy(4, full, learner(4), sized(399, 9, 4)), "compact", "the learner m4"},
 		{"a learner is skipped", Defragment{}, healthy(4, learner(4)), "defragment m2", "etcdutl defrag"},
-		{"defragmenting while one is down", Defragment{}, healthy(3, down(3)), "refused", "`CTL member remove m3`"},
+		{"defragmenting while one is down", Defragment{}, healthy(3, down(3)), "refused", "`etcd-monitor ctl member remove m3`"},
 		{"defragmenting the only member", Defragment{}, healthy(1), "refused", "--allow-outage"},
 		{"outside the hours", Defragment{Defragment: config.Defragment{Hours: night}}, healthy(3), "refused", "--hours=''"},
 		{"during another defragmentation", Defragment{}, healthy(3, defragmenting(2)), "refused", "Wait until"},
 		{"compacting under slow watchers", CompactHistory{}, healthy(3, slowWatcher), "refused", "--ignore-watchers"},
 	} {
-		c.facts.Ctl = func([]string) string { return "CTL" }
 		p := c.do.Plan(c.facts)
 		if !strings.HasPrefix(in(p), c.plan) || !strings.Contains(strings.Join(p.Advice, "\n"), c.advice) {
 			t.Errorf("%s: %s, with the advice %q", c.name, in(p), p.Advice)

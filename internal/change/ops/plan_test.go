@@ -22,7 +22,6 @@ func healthy(voters int, changes ...change) Facts {
 	f.Cluster, f.Up, f.HasQuorum, f.MembershipStale = "east", true, cluster.Known(true), cluster.Known(false)
 	f.Voters, f.QuorumSize = cluster.Known(voters), cluster.Known(cluster.QuorumSize(voters))
 	f.Start, f.Leader = f.Now, cluster.Claim{Leader: 1, Term: 2}
-	f.Ctl = func(endpoints []string) string { return strings.Join(append([]string{"ctl"}, endpoints...), " ") }
 	for i := range voters {
 		id := cluster.ID(i + 1)
 		name := "m" + id.String()

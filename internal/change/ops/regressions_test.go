@@ -34,13 +34,13 @@ func TestOnlyNewProblemsCountAsRegressions(t *testing.T) {
 	}{
 		"unchanged":           {ends(), nil},
 		"another leader":      {ends(func(f *Facts) { f.Leader.Leader = 2 }), nil},
-		"no leader":           {ends(func(f *Facts) { f.Leader.Leader = 0 }), []string{"no leader is known: see `ctl endpoint status`"}},
+		"no leader":           {ends(func(f *Facts) { f.Leader.Leader = 0 }), []string{"no leader is known: see `etcd-monitor ctl endpoint status`"}},
 		"quorum lost":         {ends(down(2), down(3), func(f *Facts) { f.HasQuorum.V = false }), []string{"lost its quorum", "m2 was healthy", "m3 was healthy"}},
 		"quorum unknown":      {ends(func(f *Facts) { f.HasQuorum = cluster.Opt[bool]{} }), []string{"unknown whether the cluster has a quorum"}},
 		"nothing answers":     {beforeAndAfter{before: well, steps: defragmented}, []string{"no member is responding"}},
 		"split brain":         {ends(func(f *Facts) { f.SplitBrain.Leaders = cluster.Known(true) }), []string{"different leaders"}},
-		"NOSPACE":             {ends(full), []string{"NOSPACE alarm was raised, and the cluster rejects writes: run `ctl repair nospace`"}},
-		"CORRUPT":             {ends(corrupt), []string{"`ctl repair corrupt`"}},
+		"NOSPACE":             {ends(full), []string{"NOSPACE alarm was raised, and the cluster rejects writes: run `etcd-monitor ctl repair nospace`"}},
+		"CORRUPT":             {ends(corrupt), []string{"`etcd-monitor ctl repair corrupt`"}},
 		"an alarm of nobody":  {ends(alarm("NEW")), []string{"NEW alarm was raised"}},
 		"an alarm spreads":    {beforeAndAfter{before: healthy(3, alarm("NOSPACE")), after: healthy(3, full), steps: defragmented}, nil},
 		"a second alarm":      {beforeAndAfter{before: healthy(3, corrupt), after: healthy(3, corrupt, alarm("NOSPACE")), steps: defragmented}, []string{"NOSPACE"}},
@@ -97,7 +97,7 @@ func TestRunFailsIfClusterEndsUpWorse(t *testing.T) {
 		want   string
 	}{
 		"all steps are done":  {func(s *scripted, _ func()) { down(3)(&s.facts) }, "m3 was healthy"},
-		"cancelled":           {func(s *scripted, cancel func()) { full(&s.facts); cancel() }, "`ctl repair nospace`. Earlier error: cancelled"},
+		"cancelled":           {func(s *scripted, cancel func()) { full(&s.facts); cancel() }, "`etcd-monitor ctl repair nospace`. Earlier error: cancelled"},
 		"after the release":   {func(s *scripted, _ func()) { s.notes = []string{"a name remains"} }, "a name remains"},
 		"the lock stays, too": {func(s *scripted, _ func()) { down(3)(&s.facts); s.stuck = true }, "m3 was healthy"},
 	} {

@@ -7,6 +7,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
 // A plan may have been printed on the wrong side of a partition, or before the quorum returned. Each
@@ -47,28 +48,14 @@ func (p *planner) guardFunctions(site platform.Site) []string {
 // installed. The function does not log in, because that requires a quorum. It clears the environment, because
 // etcdctl rejects variables that duplicate a flag.
 func (p *planner) defineStatusAt() string {
-	tls := p.Facts.Connection.TLS
-	var files []string
-	for _, flag := range [][]string{{"--cacert", tls.CAFile}, {"--cert", tls.CertFile}, {"--key", tls.KeyFile}} {
-		if flag[1] != "" {
-			files = append(files, flag...)
-		}
-	}
+	clients := config.ConnectByFlags(p.Facts.Connection).Anonymous()
 
-	curl := platform.Call(`curl -gsf -m 3 --noproxy '*' "$1/metrics"`, files...)
-	status := platform.Call(`--endpoints="$1"`, files...)
-	if tls.InsecureSkipVerify {
-		curl += " --insecure"
-		status += " --insecure-skip-tls-verify"
-	}
-	status += " --command-timeout=3s endpoint status -w fields"
-
-	const clean = `env -i PATH="$PATH" `
+	const clean, status = `env -i PATH="$PATH" `, " --command-timeout=3s endpoint status -w fields"
 	return display.Function("status_at",
-		curl+" && return",
+		clients.Curl+" && return",
 		"case $? in 7 | 28) return 1 ;; esac # Another client would not reach it either.",
-		clean+"etcd-monitor ctl "+status+" && return",
-		clean+"etcdctl "+status)
+		clean+clients.Ctl+status+" && return",
+		clean+clients.Etcdctl+status)
 }
 
 // defineOwnState returns the shell function own_state, which prints the state of the member whose data is on

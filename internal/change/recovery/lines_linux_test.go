@@ -35,7 +35,7 @@ func TestStepLinesAreHarmlessWhenRunAlone(t *testing.T) {
 		}
 	}
 	write("systemctl crictl docker kubectl k3s rke2 rke2-killall.sh rke k0s talosctl etcd-manager-ctl sudo etcdutl truncate", recordChange)
-	write("ctl etcd-monitor etcdctl curl sleep", "#!/bin/sh\n")
+	write("etcd-monitor etcdctl curl sleep", "#!/bin/sh\n")
 	write("changes pod.yaml config.yaml", "untouched\n")
 
 	// These paths suit k3s too. One has a line that is a command.

@@ -106,7 +106,6 @@ func differ(revision int64, err error) circumstance {
 
 func given(circumstances ...circumstance) Request {
 	r := Request{DataDir: "/var/lib/etcd", Command: "again"}
-	r.Facts.Ctl = func(endpoints []string) string { return strings.Join(append([]string{"ctl"}, endpoints...), " ") }
 	for _, c := range append([]circumstance{unknown(cluster.UnknownNoAnswer), differ(0, nil)}, circumstances...) {
 		c(&r)
 	}
@@ -254,10 +253,10 @@ func TestPlanStepsUseCorrectAddressesAndPaths(t *testing.T) {
 	}
 	hostile := func(d *datadir.Directory) { d.Database.Members[0].Name = "m1; reboot" }
 	plans{
-		"no endpoints":     {given(directory(3, 50)), "ctl http://m3:2379 get|ctl http://m3:2379 member add m2|update 3 --peer-urls=http://m3:2380"},
-		"old endpoints":    {given(directory(3, 50), endpoints("m1:2379", "m3:2379")), "ctl m3:2379 get"},
-		"only others":      {given(directory(3, 50), endpoints("m1:2379")), "ctl http://m3:2379 get|new client address"},
-		"new endpoints":    {given(directory(3, 50), endpoints("m1:2379", "new:2379")), "ctl new:2379 get|!ctl http://m3"},
+		"no endpoints":     {given(directory(3, 50)), "ctl --endpoints=http://m3:2379 get|ctl --endpoints=http://m3:2379 member add m2|update 3 --peer-urls=http://m3:2380"},
+		"old endpoints":    {given(directory(3, 50), endpoints("m1:2379", "m3:2379")), "ctl --endpoints=m3:2379 get"},
+		"only others":      {given(directory(3, 50), endpoints("m1:2379")), "ctl --endpoints=http://m3:2379 get|new client address"},
+		"new endpoints":    {given(directory(3, 50), endpoints("m1:2379", "new:2379")), "ctl --endpoints=new:2379 get|!ctl --endpoints=http://m3"},
 		"it answers":       {given(runs(1, 50)), "ctl get"},
 		"new members":      {given(directory(3, 50), moved), "update 3 --peer-urls=http://new:1|add m4|!add m1"},
 		"no name is known": {given(runs(3, 50), moved, func(r *Request) { r.Facts.List = nil }), "update 3 --peer-urls=http://new:1|!NAME"},

@@ -120,7 +120,7 @@ var actions = map[string]action{
 // etcdctl requires.
 func (a action) command(c *Case, member cluster.ID) string {
 	v := &c.View.Verdict
-	text := "etcd-monitor ctl " + c.flags(v.Cluster) + " " + a.subcommand
+	text := c.ctl(v.Cluster) + " " + a.subcommand
 	if member != allMembers {
 		text += " " + member.String()
 	}

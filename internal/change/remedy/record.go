@@ -7,6 +7,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
 // Record is this process's latest copy of the remedy history and the lock that are stored in a cluster. The
@@ -93,6 +94,8 @@ func (s *Settings) flags(cluster string) string {
 	return "--config.file=" + display.ShellQuote(s.File) + " --cluster=" + display.ShellQuote(cluster)
 }
 
-func (s *Settings) unlockCommand(cluster string) string {
-	return "etcd-monitor ctl " + s.flags(cluster) + " unlock"
+func (s *Settings) ctl(cluster string) string {
+	return config.ConnectByFile(s.File, config.Cluster{Name: cluster}).Ctl()
 }
+
+func (s *Settings) unlockCommand(cluster string) string { return s.ctl(cluster) + " unlock" }

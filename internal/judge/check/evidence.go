@@ -48,7 +48,8 @@ type Evidence struct {
 	Certificates []cluster.Certificate
 	Backups      cluster.Opt[Backups] // unknown until backups are configured and have been checked
 
-	requests map[cluster.ID][]cluster.RequestLatency // see SetRequestLatencies
+	requests   map[cluster.ID][]cluster.RequestLatency // see SetRequestLatencies
+	connection config.Connection                       // see SetConnection
 }
 
 // Limit returns the named threshold in its base unit. It returns 0 if the threshold is not set, which disables it.

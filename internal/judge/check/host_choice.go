@@ -38,12 +38,7 @@ func mayBeHiddenResponder(here *host.Host, m *host.Member, e *Evidence) bool {
 func chooseCluster(s *Situation, f Finding) []display.Step {
 	command := diagnoseCommand
 	if len(s.Config.Endpoints) > 0 {
-		command = "etcd-monitor diagnose --endpoints=" + display.ShellQuote(cluster.SafeEndpoint(s.Config.Endpoints[0]))
-	}
-	for _, file := range [][2]string{{"cacert", s.Config.TLS.CAFile}, {"cert", s.Config.TLS.CertFile}, {"key", s.Config.TLS.KeyFile}} {
-		if file[1] != "" {
-			command += " --" + file[0] + "=" + display.ShellQuote(file[1])
-		}
+		command = s.at(s.Config.Endpoints[0]).Diagnose()
 	}
 
 	other := display.Do("If you meant a different cluster, check whether its container or process has exited.")

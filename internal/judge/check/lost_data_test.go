@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	. "github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
@@ -80,7 +81,7 @@ func TestReplaceCommandUsesNameFromMemberList(t *testing.T) {
 }
 
 func TestReplaceCommandUsesOtherEndpoints(t *testing.T) {
-	const local = "etcd-monitor ctl --local"
+	local, byFile := config.Connection{}.Local(), config.ConnectByFile("a", config.Cluster{})
 	advertised := stored(func(d *host.Stored) {
 		for i, m := range d.Members {
 			d.Members[i].ClientURLs = []string{"http://" + m.Name + ":2379"}
@@ -90,18 +91,20 @@ func TestReplaceCommandUsesOtherEndpoints(t *testing.T) {
 	for name, c := range map[string]struct {
 		given      hostChange
 		answeredAt string
-		ctl, want  string
+		connection config.Connection
+		want       string
 	}{
-		"m2 has another address":    {given: othersGoOn, answeredAt: "http://nat:1", ctl: local, want: "ctl --endpoints=http://nat:1,http://m3:2379 member replace"},
-		"the data lists the others": {given: advertised, ctl: local, want: "ctl --endpoints=http://m2:2379,http://m3:2379 member replace"},
-		"--local loses its member":  {given: othersGoOn, ctl: local, want: "ctl --endpoints=http://m2:2379,http://m3:2379 member replace"},
-		"no other is known":         {given: all(), ctl: local, want: "ctl --endpoints=OTHER_MEMBER member replace"},
-		"only it is configured":     {given: othersGoOn, ctl: "ctl --config.file=a", want: "--config.file=a --endpoints=http://m2:2379,"},
-		"nothing responds":          {given: all(), ctl: "ctl --config.file=a", want: "--config.file=a --endpoints=OTHER_MEMBER member replace"},
+		"m2 has another address":    {given: othersGoOn, answeredAt: "http://nat:1", connection: local, want: "ctl --endpoints=http://nat:1,http://m3:2379 member replace"},
+		"the data lists the others": {given: advertised, connection: local, want: "ctl --endpoints=http://m2:2379,http://m3:2379 member replace"},
+		"--local loses its member":  {given: othersGoOn, connection: local, want: "ctl --endpoints=http://m2:2379,http://m3:2379 member replace"},
+		"no other is known":         {given: all(), connection: local, want: "ctl --endpoints=OTHER_MEMBER member replace"},
+		"only it is configured":     {given: othersGoOn, connection: byFile, want: "--config.file=a --endpoints=http://m2:2379,"},
+		"nothing responds":          {given: all(), connection: byFile, want: "--config.file=a --endpoints=OTHER_MEMBER member replace"},
 	} {
 		s := newScene(t, all(damagedLog, c.given))
 		health, e := s.judged()
-		situation := check.Situation{Evidence: *e, Ctl: c.ctl, Host: s.here}
+		check.SetConnection(e, c.connection)
+		situation := check.Situation{Evidence: *e, Host: s.here}
 		situation.Config.Endpoints = []string{clientURL}
 		if c.answeredAt != "" {
 			situation.Endpoints = map[cluster.ID]string{2: c.answeredAt}

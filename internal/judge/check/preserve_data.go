@@ -2,7 +2,6 @@ package check
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
@@ -84,7 +83,7 @@ func (s *Situation) dataPreservingSteps(m *host.Member, f Finding) []display.Ste
 	}
 
 	s.usedSite = true
-	count := platform.VerifyDataStep(strings.TrimSpace(s.ctl(""))).At(m.Site)
+	count := platform.VerifyDataStep(s.ctlPrefix()).At(m.Site)
 	return []display.Step{
 		display.Do("Repair the data of "+f.Member+" without losing any writes. "+replay.String(), replay.Commands(m.Site)...),
 		display.Do("When a majority of the members is running, count the keys. "+

@@ -16,7 +16,7 @@ import (
 type Situation struct {
 	Evidence
 	Config config.Cluster // the connection settings to use in suggested commands
-	Ctl    string         // the ctl command prefix for the cluster
+	Ctl    string         // a ctl command prefix that replaces the one of [SetConnection]
 
 	Logs Logs
 	Host *host.Host // nil unless this host was inspected

@@ -289,7 +289,7 @@ func (a *App) ctlCommand(name string) string {
 			continue
 		}
 		if file := a.activeConfig.Load(); file != nil {
-			return file.Ctl(c)
+			return file.Connection(c).Ctl()
 		}
 		return c.Ctl()
 	}

@@ -37,7 +37,7 @@ func TestAllOutputsShowTheSameFinding(t *testing.T) {
 				expectFinding(t, "the API", status, want)
 			}
 
-			report := diagnose.New(diagnose.Input{View: view, Ctl: "etcd-monitor ctl", Now: checktest.Now})
+			report := diagnose.New(diagnose.Input{View: view, Now: checktest.Now})
 			expectFinding(t, "diagnose", asJSON(t, report), want)
 			expectInReports(t, report, want)
 

@@ -30,7 +30,7 @@ func openings(t *testing.T, c Cluster) (headline string, texts map[string]string
 	_, page, _ := get(serve(t, &stub{views: []fleet.View{view}}), "/clusters/main")
 
 	var printed strings.Builder
-	report := diagnose.New(diagnose.Input{View: view, Ctl: "etcd-monitor ctl", Now: Now})
+	report := diagnose.New(diagnose.Input{View: view, Now: Now})
 	if err := diagnose.Write(&printed, "text", false, report); err != nil {
 		t.Fatal(err)
 	}

@@ -20,8 +20,9 @@ import (
 type Input struct {
 	View   fleet.View
 	Config config.Cluster // the cluster's settings and current endpoints, used in suggested commands
-	Ctl    string         // prefix of suggested ctl commands; by default derived from Config
-	Now    time.Time
+	// Connection is how suggested commands reach the cluster.
+	Connection config.Connection
+	Now        time.Time
 	// Compared is true if a comparison of the members' data was requested. HashFailure explains why the
 	// comparison is incomplete, and is "" if it is complete.
 	Compared    bool
@@ -103,11 +104,13 @@ type Data struct {
 // New creates the report.
 func New(in Input) Report {
 	v, e := &in.View, in.View.Evidence(in.Now)
+	check.SetConnection(e, in.Connection)
+
 	r := Report{
 		Cluster: v.Verdict.Cluster, Time: in.Now.UTC().Truncate(time.Second),
 		BlindSpots: BlindSpotsOf(v), Members: []Member{}, Clients: ClientsOf(v), APIServers: e.APIServers(), RequestLatency: RequestLatenciesOf(v),
 		Unreachable: unreachableOf(&v.Verdict), Certificates: certificatesOf(v), Backups: BackupLocationOf(v),
-		Upgrades: UpgradesOf(e), VersionsAsOf: check.ReleasesAsOf, Data: dataComparisonOf(in), Environment: etcdctlEnvironment(in.Config),
+		Upgrades: UpgradesOf(e), VersionsAsOf: check.ReleasesAsOf, Data: dataComparisonOf(in), Environment: in.Connection.With(in.Config).EtcdctlExports(),
 		needsServerName: in.Config.TLS.ServerName != "" && !in.Config.TLS.InsecureSkipVerify,
 	}
 	if in.Host != nil {
@@ -119,7 +122,7 @@ func New(in Input) Report {
 		asked.HashFailure = r.Data.Failure
 	}
 	d := check.Diagnose(v.Health, check.Situation{
-		Evidence: *e, Config: in.Config, Ctl: cmp.Or(in.Ctl, in.Config.Ctl()), Logs: in.Logs, Host: in.Host, InDiagnose: !v.Verdict.Start.IsZero(),
+		Evidence: *e, Config: in.Config, Logs: in.Logs, Host: in.Host, InDiagnose: !v.Verdict.Start.IsZero(),
 	}, asked)
 
 	r.Health, r.Summary, r.Reasons = d.Health.State, d.Health.Summary(), reasonsOf(d.Health)
@@ -175,26 +178,4 @@ func dataComparisonOf(in Input) *Data {
 		d.Same = new(cluster.IsFalse(hash.Mismatch))
 	}
 	return d
-}
-
-// etcdctlEnvironment returns the shell commands that export the variables etcdctl needs to connect the way
-// etcd-monitor does. A suggested command that needs a different value must override the variable instead of
-// passing a flag, because etcdctl rejects a setting that is given both ways.
-func etcdctlEnvironment(c config.Cluster) []string {
-	endpoints := make([]string, len(c.Endpoints))
-	for i, e := range c.Endpoints {
-		endpoints[i] = cluster.SafeEndpoint(e)
-	}
-	set := []string{"export ETCDCTL_ENDPOINTS=" + display.ShellQuote(strings.Join(endpoints, ","))}
-	for _, v := range []struct{ name, value string }{
-		{"CACERT", c.TLS.CAFile}, {"CERT", c.TLS.CertFile}, {"KEY", c.TLS.KeyFile}, {"USER", c.Auth.Username},
-	} {
-		if v.value != "" {
-			set = append(set, "export ETCDCTL_"+v.name+"="+display.ShellQuote(v.value))
-		}
-	}
-	if c.TLS.InsecureSkipVerify {
-		set = append(set, "export ETCDCTL_INSECURE_SKIP_TLS_VERIFY=true")
-	}
-	return set
 }

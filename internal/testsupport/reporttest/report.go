@@ -26,7 +26,7 @@ func OnHost(c checktest.Cluster, here *host.Host, logs check.Logs) Report {
 		settings.Site = here.Members[0].Site
 	}
 
-	return diagnose.New(diagnose.Input{View: c.CheckedView(), Config: settings, Ctl: "etcd-monitor ctl", Now: checktest.Now, Host: here, Logs: logs})
+	return diagnose.New(diagnose.Input{View: c.CheckedView(), Config: settings, Now: checktest.Now, Host: here, Logs: logs})
 }
 
 func written(t testing.TB, r Report, format string) string {

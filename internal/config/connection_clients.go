@@ -1,0 +1,95 @@
+package config
+
+import (
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+)
+
+// This file renders a [Connection] for the clients other than ctl.
+
+// Diagnose returns an `etcd-monitor diagnose` command.
+func (c Connection) Diagnose() string {
+	words := []string{"etcd-monitor diagnose", flagWord("endpoints", c.endpoints())}
+	for _, file := range c.tlsFiles() {
+		words = append(words, flagWord(file.flag, file.path))
+	}
+	return strings.Join(words, " ")
+}
+
+// EtcdctlExports returns the commands that export etcdctl's variables. A later command that needs a different
+// value must override the variable instead of passing a flag, because etcdctl rejects a setting that is given both ways.
+func (c Connection) EtcdctlExports() []string {
+	exports := []string{"export " + etcdctlVariable("endpoints", c.endpoints())}
+	for _, file := range c.tlsFiles() {
+		exports = append(exports, "export "+etcdctlVariable(file.flag, file.path))
+	}
+	if user := c.settings.Auth.Username; user != "" {
+		exports = append(exports, "export "+etcdctlVariable("user", user))
+	}
+	if c.settings.TLS.InsecureSkipVerify {
+		exports = append(exports, "export "+etcdctlVariable(skipVerifyFlag, "true"))
+	}
+	return exports
+}
+
+// Etcdctl returns the beginning of an etcdctl command that follows [Connection.EtcdctlExports]. It uses the
+// credentials for operations, because the monitoring user usually lacks the root role.
+func (c Connection) Etcdctl() string {
+	words := []string{etcdctlVariable("endpoints", c.endpoints())}
+
+	o := c.settings.Operations
+	if o.Enabled && o.CertFile != "" {
+		words = append(words, etcdctlVariable("cert", o.CertFile), etcdctlVariable("key", o.KeyFile))
+	}
+	switch {
+	case o.Enabled && o.Username != "":
+		words = append(words, etcdctlVariable("user", o.Username), `ETCDCTL_PASSWORD="$(cat `+display.ShellQuote(o.PasswordFile)+`)"`)
+	case o.Enabled && c.settings.Auth.Username != "":
+		words = append(words, "ETCDCTL_USER=") // A user name would override the name in the certificate.
+	}
+	return strings.Join(append(words, "etcdctl"), " ")
+}
+
+// Anonymous holds the beginnings of commands that query one URL without a login, which would need a quorum.
+type Anonymous struct {
+	Curl    string // a complete command that prints the member's metrics
+	Ctl     string
+	Etcdctl string
+}
+
+// Anonymous returns the commands for the URL in a shell function's first argument.
+func (c Connection) Anonymous() Anonymous {
+	var files string
+	for _, file := range c.tlsFiles() {
+		files += " --" + file.flag + " " + display.ShellQuote(file.path)
+	}
+
+	curl := `curl -gsf -m 3 --noproxy '*' "$1/metrics"` + files
+	flags := ` --endpoints="$1"` + files
+	if c.settings.TLS.InsecureSkipVerify {
+		curl += " --insecure"
+		flags += " --" + skipVerifyFlag
+	}
+	return Anonymous{Curl: curl, Ctl: "etcd-monitor ctl" + flags, Etcdctl: "etcdctl" + flags}
+}
+
+// tlsFile is a file for which ctl, diagnose, etcdctl and curl have the same flag.
+type tlsFile struct{ flag, path string }
+
+func (c Connection) tlsFiles() (files []tlsFile) {
+	tls := c.settings.TLS
+	for _, file := range []tlsFile{{"cacert", tls.CAFile}, {"cert", tls.CertFile}, {"key", tls.KeyFile}} {
+		if file.path != "" {
+			files = append(files, file)
+		}
+	}
+	return files
+}
+
+func (c Connection) endpoints() string { return strings.Join(c.settings.Endpoints, ",") }
+
+// etcdctlVariable returns the assignment of the variable that etcdctl reads in place of a flag.
+func etcdctlVariable(flag, value string) string {
+	return "ETCDCTL_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_")) + "=" + display.ShellQuote(value)
+}
