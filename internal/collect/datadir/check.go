@@ -51,17 +51,21 @@ func (p *pageReader) checkFreelist() error {
 	if p.freelist == noFreelist {
 		return nil
 	}
-	page, err := p.readPage(p.freelist, 0)
+	list, err := p.readPage(p.freelist, 0)
 	if err != nil {
 		return err
 	}
 
-	count, ids := uint64(nativeEndian.Uint16(page[10:])), page[pageHeaderSize:]
+	count, start := uint64(nativeEndian.Uint16(list.head[10:])), uint64(pageHeaderSize)
 	if count == math.MaxUint16 { // A count that does not fit into the header precedes the list.
-		count, ids = nativeEndian.Uint64(ids), ids[8:]
+		count, start = nativeEndian.Uint64(list.head[start:]), start+8
 	}
-	if nativeEndian.Uint16(page[8:]) != freelistPage || count > uint64(len(ids))/8 {
+	if nativeEndian.Uint16(list.head[8:]) != freelistPage || count > p.end {
 		return fmt.Errorf("page %d is corrupt", p.freelist)
+	}
+	ids, err := list.slice(start, 8*count)
+	if err != nil {
+		return err
 	}
 
 	for i := range count {

@@ -26,9 +26,10 @@ const (
 
 	// maxTreeDepth limits the number of buffers. No real tree is nearly this deep.
 	maxTreeDepth = 32
-	// maxPageSpanBytes limits the size in bytes of a page with its overflow pages. It is more than etcd's largest
-	// possible request needs.
-	maxPageSpanBytes = 256 << 20
+	// maxHeadSize is how many bytes of a page are read at once. They hold the largest possible table of elements.
+	maxHeadSize = pageHeaderSize + math.MaxUint16*pageElementSize
+	// maxAllocSize is the size in bytes of the largest slice that bbolt can address.
+	maxAllocSize = math.MaxInt32
 )
 
 var nativeEndian = binary.NativeEndian
@@ -92,7 +93,9 @@ func (p *pageReader) forEachPair(ctx context.Context, wanted func(bucket string)
 		if root := nativeEndian.Uint64(header); root != 0 {
 			return p.walk(ctx, root, maxTreeDepth, t)
 		}
-		return t.visitLeaf(header[bucketHeaderSize:]) // A small bucket is stored inline.
+
+		inline := header[bucketHeaderSize:] // A small bucket is stored in its parent's leaf.
+		return t.visitLeaf(page{head: inline, size: uint64(len(inline))})
 	}
 	return p.walk(ctx, p.root, 0, &tree{flags: bucketFlag, visit: visitBucket})
 }
@@ -102,30 +105,30 @@ func (p *pageReader) walk(ctx context.Context, id uint64, depth int, t *tree) er
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	page, err := p.readPage(id, depth)
+	node, err := p.readPage(id, depth)
 	if err != nil {
 		return err
 	}
 
 	level := depth % maxTreeDepth
-	leafCount, isLeaf := countElements(page, leafPage)
+	leafCount, isLeaf := node.countElements(leafPage)
 	if isLeaf && (leafCount > 0 || level == 0) { // Only the root of a tree can be empty.
-		return t.visitLeaf(page)
+		return t.visitLeaf(node)
 	}
-	count, isBranch := countElements(page, branchPage)
+	count, isBranch := node.countElements(branchPage)
 	if !isBranch || count == 0 || level == maxTreeDepth-1 {
 		return fmt.Errorf("page %d is corrupt", id)
 	}
 
 	for i := range count {
-		element := page[pageHeaderSize+i*pageElementSize:] // Offsets are relative to the element.
-		key := uint64(nativeEndian.Uint32(element))
-		end := key + uint64(nativeEndian.Uint32(element[4:]))
-		if end > uint64(len(element)) {
-			return errPageLayout
+		element, position := node.element(i)
+		start := position + uint64(nativeEndian.Uint32(element))
+		key, err := node.slice(start, uint64(nativeEndian.Uint32(element[4:])))
+		if err != nil {
+			return err
 		}
 
-		if err := t.advance(element[key:end], branchPage); err != nil {
+		if err := t.advance(key, branchPage); err != nil {
 			return err
 		}
 		if err := p.walk(ctx, nativeEndian.Uint64(element[8:]), depth+1, t); err != nil {
@@ -145,52 +148,84 @@ func (p *pageReader) claim(id uint64) error {
 	return nil
 }
 
-// readPage claims and returns a page with its overflow pages.
-func (p *pageReader) readPage(id uint64, depth int) ([]byte, error) {
+// readPage claims a page with its overflow pages, and reads their beginning.
+func (p *pageReader) readPage(id uint64, depth int) (page, error) {
 	if err := p.claim(id); err != nil {
-		return nil, err
+		return page{}, err
 	}
-	page, err := p.read(id, 1, depth)
+	first, err := p.read(id, 1, depth)
 	if err != nil {
-		return nil, err
+		return page{}, err
 	}
 
-	overflow := uint64(nativeEndian.Uint32(page[12:]))
-	if nativeEndian.Uint64(page) != id || id+overflow >= p.end || overflow*p.pageSize > maxPageSpanBytes {
-		return nil, fmt.Errorf("page %d is corrupt", id)
+	overflow := uint64(nativeEndian.Uint32(first.head[12:]))
+	if nativeEndian.Uint64(first.head) != id || id+overflow >= p.end {
+		return page{}, fmt.Errorf("page %d is corrupt", id)
 	}
 	if overflow == 0 {
-		return page, nil
+		return first, nil
 	}
 
 	for i := range overflow {
 		if err := p.claim(id + 1 + i); err != nil {
-			return nil, err
+			return page{}, err
 		}
 	}
 	return p.read(id, 1+overflow, depth)
 }
 
-func (p *pageReader) read(id, count uint64, depth int) ([]byte, error) {
-	length := count * p.pageSize
+func (p *pageReader) read(id, count uint64, depth int) (page, error) {
+	offset, size := id*p.pageSize, count*p.pageSize
+	length := min(size, maxHeadSize)
 	if uint64(len(p.buffers[depth])) < length {
 		p.buffers[depth] = make([]byte, length)
 	}
 
-	page := p.buffers[depth][:length]
-	_, err := p.file.ReadAt(page, int64(id*p.pageSize))
-	return page, err
+	head := p.buffers[depth][:length]
+	_, err := p.file.ReadAt(head, int64(offset))
+	return page{head: head, size: size, file: p.file, offset: offset}, err
 }
 
 var errPageLayout = errors.New("a database page is corrupt")
 
-// countElements returns the number of elements in a page. ok is false unless it is a valid page of that kind.
-func countElements(page []byte, kind uint16) (count int, ok bool) {
-	if len(page) < pageHeaderSize || nativeEndian.Uint16(page[8:]) != kind {
+// page is a page with its overflow pages. A leaf is as large as its values, and a damaged header can state any
+// size, so only the head is kept in memory.
+type page struct {
+	head []byte
+	size uint64 // in bytes
+
+	file   io.ReaderAt // holds what follows the head
+	offset uint64      // of the page in file
+}
+
+// slice returns length bytes of the page, beginning at start.
+func (p page) slice(start, length uint64) ([]byte, error) {
+	end := start + length
+	if end > p.size || length > maxAllocSize {
+		return nil, errPageLayout
+	}
+	if end <= uint64(len(p.head)) {
+		return p.head[start:end], nil
+	}
+
+	content := make([]byte, length)
+	_, err := p.file.ReadAt(content, int64(p.offset+start))
+	return content, err
+}
+
+// countElements returns the number of elements in the page. ok is false unless it is a valid page of that kind.
+func (p page) countElements(kind uint16) (count int, ok bool) {
+	if len(p.head) < pageHeaderSize || nativeEndian.Uint16(p.head[8:]) != kind {
 		return 0, false
 	}
-	count = int(nativeEndian.Uint16(page[10:]))
-	return count, pageHeaderSize+count*pageElementSize <= len(page)
+	count = int(nativeEndian.Uint16(p.head[10:]))
+	return count, pageHeaderSize+count*pageElementSize <= len(p.head)
+}
+
+// element returns an element and its position in the page, to which its offsets are relative.
+func (p page) element(i int) (element []byte, position uint64) {
+	position = uint64(pageHeaderSize + i*pageElementSize)
+	return p.head[position:], position
 }
 
 // tree is the state of a walk through one bucket.
@@ -213,25 +248,29 @@ func (t *tree) advance(key []byte, kind uint16) error {
 	return nil
 }
 
-func (t *tree) visitLeaf(page []byte) error {
-	count, ok := countElements(page, leafPage)
+func (t *tree) visitLeaf(leaf page) error {
+	count, ok := leaf.countElements(leafPage)
 	if !ok {
 		return errPageLayout
 	}
 
 	for i := range count {
-		element := page[pageHeaderSize+i*pageElementSize:] // Offsets are relative to the element.
-		key := uint64(nativeEndian.Uint32(element[4:]))
-		value := key + uint64(nativeEndian.Uint32(element[8:]))
-		end := value + uint64(nativeEndian.Uint32(element[12:]))
-		if end > uint64(len(element)) || nativeEndian.Uint32(element)&bucketFlag != t.flags {
+		element, position := leaf.element(i)
+		if nativeEndian.Uint32(element)&bucketFlag != t.flags {
 			return errPageLayout
 		}
 
-		if err := t.advance(element[key:value], leafPage); err != nil {
+		start := position + uint64(nativeEndian.Uint32(element[4:]))
+		keySize, valueSize := uint64(nativeEndian.Uint32(element[8:])), uint64(nativeEndian.Uint32(element[12:]))
+		pair, err := leaf.slice(start, keySize+valueSize)
+		if err != nil {
 			return err
 		}
-		if err := t.visit(element[key:value], element[value:end]); err != nil {
+
+		if err := t.advance(pair[:keySize], leafPage); err != nil {
+			return err
+		}
+		if err := t.visit(pair[:keySize], pair[keySize:]); err != nil {
 			return err
 		}
 	}

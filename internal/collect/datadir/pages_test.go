@@ -2,6 +2,7 @@ package datadir
 
 import (
 	"bytes"
+	"encoding/binary"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -38,6 +39,64 @@ func TestPageReaderAgreesWithBbolt(t *testing.T) {
 			}
 		}
 	})
+}
+
+// sparseFile is a file that has only zeros after its beginning.
+type sparseFile struct {
+	beginning   []byte
+	largestRead int
+}
+
+func (f *sparseFile) ReadAt(p []byte, offset int64) (int, error) {
+	f.largestRead = max(f.largestRead, len(p))
+	clear(p)
+	copy(p, f.beginning[min(offset, int64(len(f.beginning))):])
+	return len(p), nil
+}
+
+// bbolt does not split a leaf of up to four pairs, so a leaf can be several times as large as the largest request.
+func TestLeafOfAnySizeIsReadOnePairAtATime(t *testing.T) {
+	const pageSize, overflow, valueSize = 4096, 1 << 18, 3 << 20
+	const leafSize = (1 + overflow) * pageSize
+
+	for name, c := range map[string]struct {
+		lastStart, lastSize uint32
+		pageInUse           uint64
+		damaged             bool
+	}{
+		"intact":                    {lastStart: leafSize - 2*valueSize, lastSize: valueSize},
+		"a value beyond the leaf":   {lastStart: leafSize - valueSize, lastSize: valueSize, damaged: true},
+		"a value of gigabytes":      {lastStart: valueSize, lastSize: 3 << 30, damaged: true},
+		"a leaf over a page in use": {lastStart: valueSize, lastSize: leafSize / 2, pageInUse: overflow, damaged: true},
+	} {
+		file := &sparseFile{beginning: make([]byte, 3*pageSize)}
+		leaf := file.beginning[2*pageSize:]
+		// The keys consist of zeros, so the longer one sorts last.
+		_, err := binary.Encode(leaf, nativeEndian, struct {
+			ID          uint64
+			Kind, Count uint16
+			Overflow    uint32
+			Elements    [2][4]uint32
+		}{ID: 2, Kind: leafPage, Count: 2, Overflow: overflow, Elements: [2][4]uint32{{0, 32, 1, valueSize}, {0, c.lastStart, 2, c.lastSize}}})
+		etcdtest.OK(t, err)
+
+		p := &pageReader{file: file, pageSize: pageSize, end: 3 + overflow, claimed: map[uint64]uint64{}}
+		if c.pageInUse != 0 {
+			etcdtest.OK(t, p.claim(c.pageInUse))
+		}
+		read := 0
+		err = p.walk(t.Context(), 2, 0, &tree{visit: func(_, value []byte) error {
+			read += len(value)
+			return nil
+		}})
+
+		if (err != nil) != c.damaged || !c.damaged && read != 2*valueSize {
+			t.Errorf("%s: read %d bytes of values: %v", name, read, err)
+		}
+		if file.largestRead > 2*valueSize {
+			t.Errorf("%s: %d bytes were read at once", name, file.largestRead)
+		}
+	}
 }
 
 func FuzzPages(f *testing.F) {
