@@ -57,11 +57,19 @@ func describe(ctx context.Context, file string, size int64) (Record, error) {
 		return r.withCorrectedTime(File{Name: name}, time.Now()), nil
 	}
 
-	info, err := os.Stat(file)
-	if err == nil {
-		r.TakenAt = TakenAt(File{Name: filepath.ToSlash(filepath.Join(realPath(at.root), name)), Time: info.ModTime().UTC()}, time.Now())
-	}
+	r.TakenAt, err = EstimateTime(file)
 	return r, err
+}
+
+// EstimateTime returns when a backup on disk was taken, judging by its name and modification time.
+func EstimateTime(file string) (time.Time, error) {
+	info, err := os.Stat(file)
+	if err != nil {
+		return time.Time{}, err
+	}
+
+	at, name := Of(file)
+	return TakenAt(File{Name: filepath.ToSlash(filepath.Join(realPath(at.root), name)), Time: info.ModTime().UTC()}, time.Now()), nil
 }
 
 // readFirst returns the first record that exists among the candidates, without checking that it matches the

@@ -20,7 +20,8 @@ var ErrRecordMismatch = errors.New("does not match the checksum in its backup re
 //
 // If the test fails, the record's ProvenAt is cleared, and Damage is set if the file is certainly at fault. The
 // record still describes the backup as it was taken. If this machine could not run the test, the result of an
-// earlier test is kept. If the backup had no record, the file's time is used as the backup time.
+// earlier test is kept. If the backup had no record, or only that of an earlier file of its name, the file's time
+// is used as the backup time.
 func Check(ctx context.Context, file, work string, minFree int64) (backup.Record, error) {
 	r, err := backup.Describe(ctx, file)
 	if err != nil {
@@ -60,7 +61,15 @@ func check(ctx context.Context, r *backup.Record, file, work string, minFree int
 	}
 	r.Replaces = nil
 	if !c.DescribedBy(*r) {
-		return fmt.Errorf("%s %w", file, ErrRecordMismatch)
+		if !c.mayReplace(*r) {
+			return fmt.Errorf("%s %w", file, ErrRecordMismatch)
+		}
+
+		taken, err := backup.EstimateTime(file)
+		if err != nil {
+			return err
+		}
+		*r = backup.Record{TakenAt: taken}
 	}
 
 	r.SHA256, r.Size, r.Copied = c.SHA256, c.Size, c.Copied
@@ -71,6 +80,14 @@ func check(ctx context.Context, r *backup.Record, file, work string, minFree int
 	}
 	defer done()
 	return testRestore(ctx, r, database, work, minFree)
+}
+
+// mayReplace reports whether the contents may be a later backup under the name of the one that r describes. Other
+// tools reuse names and know nothing of our records, whereas [Save] replaces the record with the file.
+func (c Contents) mayReplace(r backup.Record) bool {
+	// Each commit changes the head of a database, so a copy that differs only further on has been damaged.
+	sameCopy := c.Copied && c.head != "" && c.head == r.Head && c.Size == r.Size
+	return !r.SavedByUs() && !sameCopy
 }
 
 // damageError means that a backup could not be read to its end or is inconsistent.

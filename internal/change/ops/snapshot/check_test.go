@@ -3,6 +3,7 @@ package snapshot
 import (
 	"archive/tar"
 	"bytes"
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
@@ -15,7 +16,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// nextCopies writes a key, and returns the database in the forms whose size and tail stay the same.
+// nextCopies writes a key, and returns the database as a snapshot and in the forms whose size and tail stay the same.
 func nextCopies(t *testing.T, c *etcdtest.Cluster) map[string][]byte {
 	t.Helper()
 	etcdtest.OK(t, c.Put(t.Context(), 1, 10))
@@ -32,7 +33,7 @@ func nextCopies(t *testing.T, c *etcdtest.Cluster) map[string][]byte {
 	w := tar.NewWriter(&archive)
 	etcdtest.OK(t, w.AddFS(fstest.MapFS{"db": {Data: copied}}))
 	etcdtest.OK(t, w.Close())
-	return map[string][]byte{"nightly.db": copied, "nightly.tar": archive.Bytes()}
+	return map[string][]byte{"snapshot.db": saved, "nightly.db": copied, "nightly.tar": archive.Bytes()}
 }
 
 func TestProofPassesToACopyButNotToASuccessor(t *testing.T) {
@@ -63,6 +64,20 @@ func TestProofPassesToACopyButNotToASuccessor(t *testing.T) {
 		next := taken.Add(24 * time.Hour)
 		if s := place(second[name], next); s.CountProven != 0 || !s.Last.Equal(next) {
 			t.Errorf("the next %s is dated %v, with %d proofs", name, s.Last, s.CountProven)
+		}
+
+		successor, err := Check(t.Context(), at.Path(name), t.TempDir(), -1)
+		if err != nil || successor.Revision <= r.Revision || !successor.TakenAt.Equal(next) {
+			t.Errorf("the test of the next %s: %+v, %v", name, successor, err)
+		}
+		etcdtest.OK(t, backup.UpdateRecord(t.Context(), at, name, successor))
+
+		// Only the record can show that a copy has changed since, because it has no hash.
+		changed := bytes.Clone(second[name])
+		changed[len(changed)/2] ^= 1
+		place(changed, next)
+		if _, err := Check(t.Context(), at.Path(name), t.TempDir(), -1); err == nil || successor.Copied && !errors.Is(err, ErrRecordMismatch) {
+			t.Errorf("the test of a changed %s: %v", name, err)
 		}
 	}
 }
