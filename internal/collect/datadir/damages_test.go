@@ -174,7 +174,7 @@ func (s *specimen) beginLogFile() {
 	var next []byte
 	for _, kind := range []byte{recordChecksum, recordMetadata, recordState} {
 		record := w.nextRecord(kind, latest[kind])
-		etcdtest.OK(s.t, w.read(bytes.NewReader(record)))
+		etcdtest.OK(s.t, w.read(bytes.NewReader(record), segmentSize))
 		next = append(next, record...)
 	}
 	name := fmt.Sprintf("wal/%016x-%016x.wal", len(w.fileNames), w.Last+1)

@@ -23,7 +23,7 @@ func logOf(records ...[]byte) (file []byte) {
 	var checksum uint32
 	for _, r := range records {
 		checksum = crc32.Update(checksum, castagnoli, r[1:])
-		record := slices.Concat(binary.AppendUvarint([]byte{8, r[0], 16}, uint64(checksum)), []byte{26, byte(len(r) - 1)}, r[1:])
+		record := slices.Concat(binary.AppendUvarint([]byte{8, r[0], 16}, uint64(checksum)), binary.AppendUvarint([]byte{26}, uint64(len(r)-1)), r[1:])
 		file = append(binary.LittleEndian.AppendUint64(file, uint64(len(record))), record...)
 	}
 	return file
@@ -35,7 +35,7 @@ var committedNine = []byte{recordState, 8, 2, 16, 1, 24, 9}
 func FuzzReadLog(f *testing.F) {
 	f.Add(append(logOf(committedNine), make([]byte, 64)...))
 	f.Add(logOf(committedNine)[:15])
-	f.Fuzz(func(_ *testing.T, data []byte) { _ = new(wal).read(bytes.NewReader(data)) })
+	f.Fuzz(func(_ *testing.T, data []byte) { _ = new(wal).read(bytes.NewReader(data), segmentSize) })
 }
 
 const (
@@ -73,6 +73,7 @@ func dataDirWith(t *testing.T, applied uint64, files map[string][]byte) string {
 func TestReadDetectsDamagedDataDir(t *testing.T) {
 	whole := logOf(snapshotAtFive, []byte{recordEntry, 8, 0, 16, 2, 24, 9}, committedNine)
 	torn := slices.Concat(whole, []byte{12}, make([]byte, 64))
+	large := slices.Concat(binary.AppendUvarint([]byte{recordEntry, 8, 0, 16, 2, 24, 9, 34}, segmentSize), make([]byte, segmentSize))
 
 	for name, c := range map[string]struct {
 		files    map[string][]byte
@@ -80,6 +81,7 @@ func TestReadDetectsDamagedDataDir(t *testing.T) {
 		database bool
 	}{
 		"intact":         {map[string][]byte{oldest: whole}, "", true},
+		"large record":   {map[string][]byte{oldest: logOf(snapshotAtFive, large, committedNine)}, "", true},
 		"torn":           {map[string][]byte{oldest: torn}, "", true},
 		"cut":            {map[string][]byte{oldest: slices.Concat(whole, whole[:10])}, "", true},
 		"purged":         {map[string][]byte{newer: whole, snapAtFive: snap}, "", true},

@@ -124,7 +124,7 @@ func (w *wal) readIDs(name string) error {
 	}
 	defer func() { _ = f.Close() }()
 
-	if err := w.read(bufio.NewReader(io.LimitReader(f, sectorSize))); IsSystemError(err) {
+	if err := w.read(bufio.NewReader(io.LimitReader(f, sectorSize)), segmentSize); IsSystemError(err) {
 		return err
 	}
 	return nil // A record truncated by the read limit is not damage.

@@ -22,13 +22,13 @@ import (
 // 8-byte little-endian length, followed by a protobuf message with a type, a checksum and the data. The
 // checksum covers the data of all records so far.
 const (
-	recordMetadata = 1 // member and cluster IDs
-	recordEntry    = 2 // type, term and index of a raft entry
-	recordState    = 3 // term and commit index
-	recordChecksum = 4 // the checksum at the end of the previous file
-	recordSnapshot = 5 // index and term of a snapshot
-	maxRecordSize  = 64 << 20
-	lengthBits     = 56 // low bits of the length field that hold the length; the rest encode padding
+	recordMetadata = 1        // member and cluster IDs
+	recordEntry    = 2        // type, term and index of a raft entry
+	recordState    = 3        // term and commit index
+	recordChecksum = 4        // the checksum at the end of the previous file
+	recordSnapshot = 5        // index and term of a snapshot
+	segmentSize    = 64 << 20 // bytes in a file, rounded up; a file grows if a record needs more
+	lengthBits     = 56       // low bits of the length field that hold the length; the rest encode padding
 	sectorSize     = 512
 
 	typeTag, checksumTag, dataTag = 1 << 3, 2 << 3, 3<<3 | 2 // protobuf tags of the fields of a record
@@ -125,12 +125,16 @@ func (w *wal) readFiles(names []string) error {
 			w.First, _ = firstIndexOf(filepath.Base(name))
 		}
 
+		info, err := os.Stat(name)
+		if err != nil {
+			return err
+		}
 		f, err := os.Open(name)
 		if err != nil {
 			return err
 		}
 		w.fileIndex, w.endOffset = i, 0
-		err = w.read(bufio.NewReader(f))
+		err = w.read(bufio.NewReader(f), max(segmentSize, uint64(info.Size())))
 		_ = f.Close()
 
 		if _, unreadable := errors.AsType[*os.PathError](err); unreadable {
@@ -144,8 +148,9 @@ func (w *wal) readFiles(names []string) error {
 	return nil
 }
 
-// read parses one log file. The unused space at the end of a file is filled with zeros.
-func (w *wal) read(r io.Reader) error {
+// read parses one log file. The unused space at the end of a file is filled with zeros. Only the file's size
+// limits that of a record (decodeRecord in server/storage/wal).
+func (w *wal) read(r io.Reader, maxRecordSize uint64) error {
 	var length [8]byte
 	for offset := uint64(0); ; {
 		_, err := io.ReadFull(r, length[:])
@@ -163,7 +168,7 @@ func (w *wal) read(r io.Reader) error {
 			padding = n >> lengthBits & 7
 		}
 		if size > maxRecordSize {
-			return w.classifyOverlong(r, size)
+			return w.classifyOverlong(r, size, maxRecordSize)
 		}
 
 		err = w.readRecord(r, offset, size, padding)
@@ -196,7 +201,7 @@ func tooLarge(size uint64) error { return fmt.Errorf("record too large: %d bytes
 // classifyOverlong returns the error for a length that no record can have. rest is the file after that length.
 //
 // etcd cuts the log off there. That is harmless for garbage after the last record, but not if records follow.
-func (w *wal) classifyOverlong(rest io.Reader, size uint64) error {
+func (w *wal) classifyOverlong(rest io.Reader, size, maxRecordSize uint64) error {
 	if !w.releases.dropsOverlongRecord() {
 		return tooLarge(size)
 	}
