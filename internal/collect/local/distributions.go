@@ -127,7 +127,10 @@ func (m *machine) rancherOf(name platform.Name) rancherServer {
 		variable := "K3S_" + strings.ToUpper(strings.ReplaceAll(strings.Replace(key, "server", "url", 1), "-", "_"))
 		r.options[key] = cmp.Or(s.option("--"+key), s.environment.value(variable), r.options[key])
 	}
-	r.dataDir = cmp.Or(s.option("--data-dir", "-d"), r.options["data-dir"], "/var/lib/rancher/"+string(name))
+
+	// The server turns its file into flags, which take precedence over variables.
+	inEnvironment := s.environment.value(strings.ToUpper(string(name)) + "_DATA_DIR")
+	r.dataDir = cmp.Or(s.option("--data-dir", "-d"), r.options["data-dir"], inEnvironment, "/var/lib/rancher/"+string(name))
 	return r
 }
 

@@ -59,6 +59,10 @@ func TestDiagnoseOnK3sHost(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := bare(t)
+	m.Write("/etc/systemd/system/k3s.service", "[Service]\nEnvironment=K3S_DATA_DIR=/var/lib/other\nExecStart=/usr/local/bin/k3s server\n")
+	m.Write("/var/lib/other/server/db/state.db", "")
+	m.expect(diagnose, 5, "k3s keeps its data in SQLite")
+
 	m.Write("/etc/systemd/system/k3s.service", "[Service]\nEnvironmentFile=-/etc/default/%N\nExecStart=/usr/local/bin/k3s \\\n    server \\\n\t'--data-dir' \\\n\t'/var/lib/k3s' \\\n\n")
 	m.Write("/var/lib/k3s/server/db/state.db", "")
 	m.expect(diagnose, 5, "k3s keeps its data in SQLite")
