@@ -215,7 +215,7 @@ func (e *Evidence) showsResolved(f Finding, m *cluster.Member, last time.Time) b
 		return len(v.List) > 1 && isUp(m) && !cluster.IsTrue(v.SplitBrain.Leaders)
 	case f.ID == DataInconsistent:
 		return cluster.IsFalse(e.Diverged) // Inconsistent data does not heal over time.
-	case f.aboutPeerConnections() && (len(f.Peers) == 0 || e.allInQuorum()):
+	case f.aboutPeerConnections() && (len(f.Peers) == 0 || e.disprovesPartition(f)):
 		return true
 	case f.ID == PeerDown && isUp(m):
 		return old || !e.refusesPeers(m)

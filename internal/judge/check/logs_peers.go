@@ -50,10 +50,15 @@ func (f Finding) explainsByPartition(effect *Finding) bool {
 	return f.partitionsMembers && slices.Contains(partitionEffects, effect.ID) && !effect.dueToOutage
 }
 
-// allInQuorum reports whether every member is confirmed to be in contact with the quorum.
-func (e *Evidence) allInQuorum() bool {
-	apart := func(m cluster.Member) bool { return !cluster.IsTrue(m.Confirmed) }
-	return len(e.Verdict.Members) > 0 && !slices.ContainsFunc(e.Verdict.Members, apart)
+// disprovesPartition reports whether the peers in f, and all other members that may be running, are confirmed to be
+// in contact with the quorum. The failed connections in the log of a stopped member are then over.
+func (e *Evidence) disprovesPartition(f Finding) bool {
+	mayBeApart := func(m cluster.Member) bool {
+		_, isFailingPeer := f.Peers[m.ID.String()]
+		stopped := cluster.IsFalse(m.Up) && m.Failure != nil && m.Failure.Reason == cluster.ReasonRefused
+		return !cluster.IsTrue(m.Confirmed) && (isFailingPeer || !stopped)
+	}
+	return len(e.Verdict.Members) > 0 && !slices.ContainsFunc(e.Verdict.Members, mayBeApart)
 }
 
 // refusesPeers reports whether the peer port of a member refuses our connections too.

@@ -78,3 +78,27 @@ func TestLoggedRemovalIsCheckedAgainstMemberList(t *testing.T) {
 		}
 	}
 }
+
+func TestFailedConnectionsOfAStoppedMemberEndIfItsPeerServes(t *testing.T) {
+	failsWith := func(why cluster.Reason) cluster.Member {
+		return cluster.Member{Up: cluster.Known(false), Failure: &cluster.Failure{Reason: why}}
+	}
+	serves := cluster.Member{Up: cluster.Known(true), Confirmed: cluster.Known(true)}
+
+	for name, c := range map[string]struct {
+		writer, peer cluster.Member
+		over         bool
+	}{
+		"the peer serves":           {writer: failsWith(cluster.ReasonRefused), peer: serves, over: true},
+		"the peer is down too":      {writer: failsWith(cluster.ReasonRefused), peer: failsWith(cluster.ReasonRefused)},
+		"the writer may be running": {writer: failsWith(cluster.ReasonTimeout), peer: serves},
+	} {
+		c.writer.ID, c.peer.ID = 0xa, 0xb
+		e := &Evidence{Now: time.Unix(1000, 0), Verdict: cluster.Verdict{Members: []cluster.Member{c.writer, c.peer}}}
+		f := Finding{ID: SlowNetwork, Severity: cluster.Warning, Source: Log, Detail: NotConnected, Peers: map[string]string{"b": ""}}
+
+		if found, _ := (Logs{Findings: []Finding{f}}).Beside(e); found[0].hasEnded() != c.over {
+			t.Errorf("%s: %+v", name, found)
+		}
+	}
+}

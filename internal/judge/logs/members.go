@@ -41,6 +41,7 @@ type member struct {
 	recentErrors    recentErrors
 	forcedStart     *forcedStart // nil unless it logged a start with --force-new-cluster
 	peerAddedAt     time.Time    // when it last logged a new member, other than in a replay
+	peerReachedAt   logPosition  // when it last logged a new connection to a peer
 	pendingRequests recentRequests
 
 	plaintextConnTimes [2]time.Time           // the times of the last two non-TLS connections to its peer port

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcdlog"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
@@ -188,7 +189,8 @@ func (a *Analysis) liveFindings() []Finding {
 }
 
 // repeatedErrors quotes the most frequent warnings and errors that belong to no finding and were still
-// occurring at the end of the log.
+// occurring at the end of the log. Without a Process, that end may be long ago, and the errors may have stopped
+// well before the member did, so the quotes are dated.
 func (a *Analysis) repeatedErrors() (figures []string) {
 	const shown, often = 3, 2
 	for _, r := range sortByImportance(a.warnings) {
@@ -200,8 +202,16 @@ func (a *Analysis) repeatedErrors() (figures []string) {
 
 		harmless := r.rule != nil && r.rule.harmless
 		if current && !harmless && r.count >= often && r.quote != othersLabel && len(figures) < shown {
-			figures = append(figures, r.figures()...)
+			figures = append(figures, a.quoteRepeated(r))
 		}
 	}
 	return figures
+}
+
+func (a *Analysis) quoteRepeated(r *repeatedLine) string {
+	lines := display.Count(r.count, "line")
+	if a.Process == nil && !r.last.IsZero() {
+		lines += ", until " + r.last.Format(time.DateTime) + ","
+	}
+	return lines + " like: " + printable(r.quote)
 }

@@ -115,6 +115,25 @@ func TestRepeatedErrorsExcludeShutdownErrors(t *testing.T) {
 	}
 }
 
+// A healthy member logs little, so the last lines of a stopped one can be much older than its end.
+func TestEndOfAStoppedMembersLogIsNotThePresent(t *testing.T) {
+	rejections := every(1, 0, 30, "warn", "rejected connection on peer endpoint",
+		`,"remote-addr":"192.0.2.7:4000","error":"x509: certificate signed by unknown authority"`)
+	connected := line(31, "info", "established TCP streaming connection with remote peer", "")
+
+	for name, c := range map[string]struct{ log, want, says string }{
+		"unknown errors":       {log: every(5, 0, 30, "warn", "a novelty", ""), says: "until " + start.Add(30*time.Second).Format(time.DateTime)},
+		"a peer was let in":    {log: rejections + connected, want: "~certificate_other_ca"},
+		"another one was not":  {log: line(-1, "info", "established TCP streaming connection with remote peer", "") + rejections, want: "certificate_other_ca"},
+		"it died of its error": {log: line(0, "fatal", "failed to commit tx", `,"error":"no space left on device"`), want: "disk_full"},
+	} {
+		got, said := presentOf(t, New(start.Add(72*time.Hour)), c.log)
+		if got != c.want || !strings.Contains(said, c.says) {
+			t.Errorf("%s: got %q: %s", name, got, said)
+		}
+	}
+}
+
 // etcd 3.4 logs local time without a zone.
 func TestLiveLogTreatsZonelessTimestampsAsLocal(t *testing.T) {
 	now := start.In(time.FixedZone("", 3600))

@@ -49,6 +49,12 @@ func (p *problem) stillBlocksPeers() bool {
 	return p.peerLines > maxStrayRejections && p.member.canonical().lastAt.Sub(p.last.at) < time.Minute
 }
 
+// peersConnectedSince reports whether the members connected after their last rejection. A peer that is still being
+// rejected would have caused later lines.
+func (p *problem) peersConnectedSince() bool {
+	return p.peerLines == p.count && p.member.peerReachedAt.after(p.last)
+}
+
 // explainedByCertificates reports whether f describes unexplained elections or waits that occurred entirely
 // while members were rejecting each other's certificates.
 func (a *Analysis) explainedByCertificates(f Finding) bool {

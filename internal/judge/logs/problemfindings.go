@@ -73,6 +73,9 @@ func (p *problem) finding(all []*problem) Finding {
 	case p.disarmed && t.detail == cluster.NoSpace: // Disarming a CORRUPT alarm repairs nothing.
 		f.Severity, f.Ended = cluster.Info, p.last.at
 		f.Text += " The alarm has since been disarmed."
+	case t.effect == effectDegrades && p.peersConnectedSince():
+		f.Severity, f.Ended = cluster.Info, p.last.at
+		f.Text += " A peer has since connected."
 	case t.effect == effectDegrades && !p.stillBlocksPeers() && !slices.ContainsFunc(all, p.preventsJoin):
 		f.Severity = cluster.Warning
 	}

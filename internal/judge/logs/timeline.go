@@ -81,6 +81,8 @@ func (a *Analysis) addEvent(m *member, e *etcdlog.Entry) {
 		peer := slices.Concat(e.Text("peer-id"), e.Text("remote-peer-id")) // Each line has only one of these fields.
 		note(peerLost, peer, 0).addPeerError(peer, e.Text("error"))
 		m.addDialFailure(peer, e)
+	case "established TCP streaming connection with remote peer":
+		m.peerReachedAt = logPosition{e.Time, a.entryCount}
 	case "dropped internal Raft message since sending buffer is full", "dropped internal Raft message since sending buffer is full (overloaded network)":
 		note(peerQueueFull, e.Text("remote-peer-id"), 0).droppedMessages++
 
