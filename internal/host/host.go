@@ -189,6 +189,11 @@ type Data struct {
 	HasLog           bool // the directory has a WAL, so etcd ignores the --initial-* flags
 	LockedBy         int  // the PID of another process that has locked the database, or 0
 
+	// PartialCopies is the disk space, in bytes, of the copies that failed defragmentations have left in member/snap.
+	PartialCopies int64
+	// NoSpareWAL is true if the running member has failed to reserve its next WAL file. It does not try again.
+	NoSpareWAL bool
+
 	// These fields are set only if the WAL is, or should be, on a different file system from the data directory.
 	WALDisk         cluster.Opt[Disk]
 	ReadOnlyWALDisk bool

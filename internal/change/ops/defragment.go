@@ -1,12 +1,10 @@
 package ops
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -111,6 +109,7 @@ func (d Defragment) addSteps(p *Plan, f *Facts) (needsOutage bool) {
 			return f.checkCanSpare(m.ID, true) == nil
 		}
 		d.addMemberSteps(p, f, m)
+		f.adviseOnRoomForCopy(p, m)
 	}
 
 	long := func(s Step) bool { return s.Standstill != nil && *s.Standstill >= livenessRiskSeconds }
@@ -135,22 +134,6 @@ func (f *Facts) failedVoterAdvice() (advice []string) {
 		}
 	}
 	return advice
-}
-
-// defragment defragments the step's member. If the disk is full, the error says so explicitly, because a full
-// disk is easily mistaken for an exceeded quota.
-func defragment(ctx context.Context, c clusterClient, f *Facts, s *Step) error {
-	err := c.defragment(ctx, s.member)
-	if err == nil || !strings.Contains(err.Error(), "no space left on device") {
-		return err
-	}
-
-	need := "its data"
-	if data, known := f.spaceSurvey().Data().Get(); known {
-		need += ", up to " + display.Bytes(data)
-	}
-	return fmt.Errorf("%w. The disk of %s has no space for a copy of %s; a larger quota does not help. "+
-		"Enlarge that disk or free space on it, but delete nothing in etcd's data directory. Then repeat this command", err, s.Member, need)
 }
 
 // checkHours returns an error outside the allowed hours. The hours are ignored while the NOSPACE alarm is

@@ -9,6 +9,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
 // sized gives members a file and data of that many MiB. Their quota is 400.
@@ -120,7 +121,34 @@ func (fullDisk) defragment(context.Context, cluster.ID) error {
 func TestDefragmentErrorExplainsFullDisk(t *testing.T) {
 	f := healthy(3)
 	err := defragment(t.Context(), fullDisk{}, &f, &Step{Member: "m2"})
-	if err == nil || !strings.Contains(err.Error(), "The disk of m2 has no space for a copy of its data, up to 200.0 MiB") {
-		t.Error(err)
+	for _, want := range []string{"The disk of m2 has no space for a copy of its data, up to 240.0 MiB", "delete member/snap/db.tmp.* now"} {
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("want %q in %v", want, err)
+		}
+	}
+}
+
+func TestPlanWarnsIfTheLocalCopyMayNotFit(t *testing.T) {
+	for name, c := range map[string]struct {
+		member       string
+		free, copies int64
+		want         string
+	}{
+		"too little":         {member: "m2", free: 210 << 20, want: "the copy that m2 writes may not fit"},
+		"after a failure":    {member: "m2", copies: 1 << 20, want: "find /data/member/snap/ -name 'db.tmp.*'"},
+		"enough":             {member: "m2", free: 250 << 20},
+		"of another cluster": {member: "other"},
+	} {
+		f := healthy(3)
+		f.Local = &host.Member{
+			Settings: host.NewSettings([]host.Word{{Text: "--name=" + c.member}}, nil),
+			Data:     host.Data{Path: host.Path{OnHost: "/data"}, Disk: cluster.Known(host.Disk{Free: c.free}), PartialCopies: c.copies},
+		}
+
+		p := Defragment{}.Plan(f)
+		advice := strings.Join(p.Advice, "\n")
+		if len(p.Refusals) > 0 || !strings.Contains(advice, c.want) || strings.Contains(advice, "may not fit") != (c.want != "") {
+			t.Errorf("%s: %s, with the advice %q", name, in(p), advice)
+		}
 	}
 }

@@ -47,6 +47,8 @@ func (m *machine) inspectData(ctx context.Context, c *candidate) {
 	d.HasMember, d.Empty = slices.Contains(entries, filepath.Join(d.OnHost, "member")), len(entries) == 0
 
 	c.inspectDisks()
+	d.PartialCopies = sizeOfPartialCopies(d.OnHost)
+	d.NoSpareWAL = c.Process != nil && lacksSpareWAL(walDir)
 	if d.LockedBy = lockedBy(filepath.Join(d.OnHost, "member/snap/db")); c.Process != nil && d.LockedBy == c.Process.PID {
 		d.LockedBy = 0
 	}

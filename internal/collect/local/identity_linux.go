@@ -125,3 +125,12 @@ func spaceAt(path string, forRoot bool) (d host.Disk, readOnly bool, _ error) {
 	d.Free, d.NoInodes = int64(blocks)*int64(s.Bsize), s.Files > 0 && s.Ffree == 0 //nolint:unconvert // as above
 	return d, s.Flags&unix.ST_RDONLY != 0, nil
 }
+
+// allocatedBytes returns the disk space of a file. bbolt extends its files without writing to them.
+func allocatedBytes(info fs.FileInfo) int64 {
+	const blockSize = 512
+	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
+		return stat.Blocks * blockSize
+	}
+	return info.Size()
+}

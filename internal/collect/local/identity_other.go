@@ -26,3 +26,5 @@ func anchor(string) (string, func(), error) { return "", func() {}, errors.ErrUn
 func ownerOf(fs.FileInfo) (uid, gid int, inLocks string) { return -1, -1, "" }
 
 func spaceAt(string, bool) (host.Disk, bool, error) { return host.Disk{}, false, errors.ErrUnsupported }
+
+func allocatedBytes(info fs.FileInfo) int64 { return info.Size() }

@@ -119,12 +119,15 @@ var taskDrills = []Drill{{
 	},
 }, {
 	Name:    "task: measure and move the data directory",
-	Follows: []string{"tasks#the-data-directory-is-large", "tasks#move-the-data-directory"},
+	Follows: []string{"tasks#the-data-directory-is-large", "EtcdAlarmActive#a-disk-is-full", "tasks#move-the-data-directory"},
 	Run: func(s *Site) {
 		m3 := s.Machine(3)
 		leftover := filepath.Join("member", "snap", "db.tmp.1")
 		etcdtest.OK(s.T, os.WriteFile(filepath.Join(m3.DataDir(), leftover), nil, 0o600))
 		m3.Inspect("tasks#the-data-directory-is-large", "snap/db", ".wal", leftover)
+		m3.Inspect("EtcdAlarmActive#a-disk-is-full", leftover)
+		m3.Run("test ! -e " + filepath.Join(m3.DataDir(), leftover))
+		etcdtest.OK(s.T, os.WriteFile(filepath.Join(m3.DataDir(), leftover), nil, 0o600))
 
 		m3.Run("mkdir /srv/")
 
