@@ -18,11 +18,16 @@ type Health struct {
 
 // Assess runs all detectors on the evidence and returns the resulting health.
 func Assess(e *Evidence) Health {
-	h := Health{Members: map[string]cluster.HealthState{}, unchecked: cluster.BlindSpotSummary(e.BlindSpots)}.With(runDetectors(e)...)
+	h := Health{unchecked: cluster.BlindSpotSummary(e.BlindSpots)}.With(runDetectors(e)...)
+	return h.withMemberStates(&e.Verdict)
+}
 
-	for i := range e.Verdict.Members {
-		m := &e.Verdict.Members[i]
-		h.Members[m.Label] = memberState(m, h.Findings, &e.Verdict)
+// withMemberStates returns the health with the state of each member derived from the findings.
+func (h Health) withMemberStates(v *cluster.Verdict) Health {
+	h.Members = map[string]cluster.HealthState{}
+	for i := range v.Members {
+		m := &v.Members[i]
+		h.Members[m.Label] = memberState(m, h.Findings, v)
 	}
 	return h
 }

@@ -37,6 +37,7 @@ const (
 	SettingsChanged       ID = "settings_changed"
 	PeerURLChanged        ID = "peer_url_changed"
 	DataOnWrongDisk       ID = "data_on_wrong_disk"
+	OutOfDiskSpace        ID = "out_of_disk_space"
 )
 
 var onHostOnly = []Source{Host}
@@ -116,6 +117,11 @@ var thisHost = subject{name: ThisHost, checks: slices.Concat([]Check{
 		ID: PeerURLChanged, Meaning: "A member's configured peer URL differs from the one in the member list.", Needs: onHostOnly,
 		Explains: slices.Concat(handshakeFailureEffects, []ID{PeerSchemeDiffers, PeerPortClosed, SlowNetwork, CauseUnknown}),
 		Runbook:  newAddressRunbook, Steps: fixedStep("If the member has moved, update the member list. etcd reads that flag only at its first start."),
+	},
+	{
+		ID: OutOfDiskSpace, Meaning: "A running member on this host has no room for its next WAL file, or for its database to grow.",
+		Needs: onHostOnly, Traits: DecidesHealth, Limits: "The WAL's disk needs 64 MB, the database's disk 256 KiB, and both a free inode.",
+		Runbook: "EtcdAlarmActive#a-disk-is-full", Steps: fixedStep(freeSpaceText, "df -h", "df -i"),
 	},
 	{
 		ID: DataOnWrongDisk, Meaning: "A member's data is stored in memory or on a network file system.", Needs: onHostOnly,

@@ -11,14 +11,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-const (
-	// walSegmentSize is the size in bytes that etcd preallocates for each WAL file (SegmentSizeBytes in
-	// server/storage/wal).
-	walSegmentSize = 64_000_000
-	// minFreeBytes is the free space in bytes below which the database cannot grow.
-	minFreeBytes = 256 << 10
-)
-
 func (in *inspection) checkData(v *cluster.Verdict) {
 	d, setting := &in.Data, in.Settings.Get("data-dir")
 	disk, known := d.Disk.Get()
@@ -73,10 +65,12 @@ func (in *inspection) checkData(v *cluster.Verdict) {
 	}
 
 	if known {
-		in.checkDisk(disk, d.OnHost, !separateWAL)
+		in.checkSpace(disk, d.OnHost, !separateWAL)
+		in.checkFileSystem(disk, d.OnHost)
 	}
 	if separateWAL {
-		in.checkDisk(walDisk, d.WALDir, true)
+		in.checkSpace(walDisk, d.WALDir, true)
+		in.checkFileSystem(walDisk, d.WALDir)
 	}
 
 	in.checkInstalledVersion()
@@ -125,22 +119,7 @@ func (in *inspection) addReadOnlyDisk(disk host.Disk, dir string) {
 		"dmesg -T", "mount -o remount,rw "+display.ShellQuote(disk.MountPoint)), "%s is on %s, which is mounted read-only", dir, disk.MountPoint)
 }
 
-func (in *inspection) checkDisk(disk host.Disk, dir string, holdsWAL bool) {
-	lacksRoomForWAL := holdsWAL && disk.Free < walSegmentSize
-	wal := cmp.Or(in.Site.WALDir, "member/wal")
-	free := singleStep("Free up space on that disk without deleting anything in "+wal+" or member/snap:",
-		"df -h "+display.ShellQuote(disk.MountPoint), "df -i "+display.ShellQuote(disk.MountPoint))
-	switch left := display.Bytes(float64(disk.Free)); {
-	case disk.NoInodes:
-		in.addFlaw(DiskFull, preventsStart, free, "%s, which holds %s, has no inodes left", disk.MountPoint, dir)
-	case lacksRoomForWAL && !in.Data.HasLog && in.Data.Unchecked == "":
-		in.addFlaw(DiskFull, preventsStart, free, "%s, which holds %s, is full: %s left", disk.MountPoint, dir, left)
-	case disk.Free < minFreeBytes: // etcd still starts if its preallocated files have room.
-		in.addFlaw(DiskFull, mayPreventStart, free, "%s, which holds %s, is full: %s left", disk.MountPoint, dir, left)
-	case lacksRoomForWAL:
-		in.addFlaw(DiskFull, mayPreventStart, free, "%s, which holds %s, has %s left, and the next WAL file needs 64 MB", disk.MountPoint, dir, left)
-	}
-
+func (in *inspection) checkFileSystem(disk host.Disk, dir string) {
 	switch disk.Type {
 	case "tmpfs", "ramfs":
 		in.addFlaw(DataOnWrongDisk, noOutage, nil,

@@ -68,11 +68,28 @@ var dataCases = hostCases{
 		{name: "no space", given: free(0), finds: critical, says: "may be kept from starting"},
 		{name: "no inodes", given: func(s *scene) { s.Data.Disk.V.NoInodes = true }, finds: critical, says: "no inodes"},
 		{name: "too little for the first log", given: all(neverStarted, free(63_999_999)), finds: critical, says: "cannot start"},
-		{name: "too little for the next log", given: all(running, free(63_999_999)), finds: warning, says: "64 MB"},
-		{name: "the disk of the log", given: all(running, walDiskWith(0)), finds: warning, says: "df -h /wal"},
+		{name: "too little for the next log", given: free(63_999_999), finds: critical, says: "64 MB"},
+		{name: "after a failed defragmentation", given: all(free(0), partialCopy), finds: critical, says: "-name 'db.tmp.*'"},
 		{name: "the next log goes to another disk", given: all(free(63_999_999), walDiskWith(GiB))},
 		{name: "just enough", given: free(64_000_000)},
 		{name: "an unknown disk", given: func(s *scene) { s.Data.Disk = cluster.Opt[host.Disk]{} }},
+	},
+	check.OutOfDiskSpace: {
+		{name: "too little for the next log", given: all(running, free(63_999_999)), finds: warning, says: "64 MB"},
+		{name: "no inodes", given: all(running, func(s *scene) { s.Data.Disk.V.NoInodes = true }), finds: warning, says: "no inodes"},
+		{name: "the disk of the log", given: all(running, walDiskWith(0), partialCopy), finds: warning, says: "df -h /wal"},
+		{name: "the disk of the database", given: all(running, free(0), walDiskWith(GiB)), finds: warning, says: "df -h /var"},
+		{name: "after a failed defragmentation", given: all(running, free(0), partialCopy), finds: warning, says: "has left (70.0 MiB)"},
+		{
+			name: "room was made too late", given: all(running, func(s *scene) { s.Data.NoSpareWAL = true }), finds: warning,
+			says: "systemctl restart etcd",
+		},
+		{
+			name: "the others have stopped", given: all(running, free(0), answers(Leaderless, Killed, Killed)), finds: critical,
+			says: "their disks may be full too",
+		},
+		{name: "the next log goes to another disk", given: all(running, free(63_999_999), walDiskWith(GiB))},
+		{name: "just enough", given: all(running, free(64_000_000), partialCopy)},
 	},
 	check.DataOnWrongDisk: {
 		{name: "in memory", given: fileSystem("tmpfs"), finds: info, says: "a reboot will erase"},
@@ -145,6 +162,8 @@ func walDiskWith(free int64) hostChange {
 func runsWithStorage(version string) hostChange {
 	return all(running, answers(WithStatus(func(s *cluster.Status) { s.StorageVersion = version }), Healthy, Healthy))
 }
+
+func partialCopy(s *scene) { s.Data.PartialCopies = 70 << 20 }
 
 func fileSystem(kind string) hostChange { return func(s *scene) { s.Data.Disk.V.Type = kind } }
 

@@ -33,6 +33,7 @@ type inspection struct {
 	live          *cluster.Member // nil if the member is not in the member list
 	listedMembers []cluster.ListedMember
 	flaws         []flaw
+	shortages     []flaw // of disk space while the member runs, which unlike its other flaws decide the health
 }
 
 type flaw struct {
@@ -111,7 +112,8 @@ func (h Health) OnHost(here *host.Host, e *Evidence, logged []Finding, voters cl
 			rest = append(rest, in.waitingFindings(e, size)...)
 		}
 
-		first, last = append(first, certain...), slices.Concat(last, rest, in.stopBeforeRemovingFlag(in.leftovers(), logged))
+		first = slices.Concat(first, certain, in.shortageFindings(e, size))
+		last = slices.Concat(last, rest, in.stopBeforeRemovingFlag(in.leftovers(), logged))
 		if len(certain) == 0 {
 			blind = cmp.Or(blind, in.whyCannotQuery(e))
 		}

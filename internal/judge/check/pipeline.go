@@ -42,6 +42,7 @@ func Diagnose(health Health, s Situation, asked Inquiry) Diagnosis {
 	} else {
 		health = health.OnHost(s.Host, e, added, s.Logs.Voters)
 		health = health.withUnlistedPeers(e, asked.UnlistedPeers)
+		health = health.withMemberStates(&e.Verdict)
 	}
 
 	quoted := withFatalLines(health.Findings, s.Logs)

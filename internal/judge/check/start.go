@@ -82,7 +82,7 @@ var startChecks = subject{name: Start, checks: fatalChecks(0, "EtcdMemberDown", 
 	},
 	{
 		ID: DiskFull, Meaning: "A member's disk is full.", Runbook: "EtcdAlarmActive#a-disk-is-full",
-		Steps: fixedStep("Free up space or inodes on the member's disk without deleting anything in member/wal or member/snap:", "df -h", "df -i"),
+		Steps: fixedStep(freeSpaceText, "df -h", "df -i"),
 	},
 	{
 		ID: DiskError, Meaning: "A member's disk is failing or read-only.",

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
@@ -65,6 +66,49 @@ func TestFullWALDiskIsFound(t *testing.T) {
 	if m.serves() {
 		t.Error("etcd has started")
 	}
+}
+
+// etcd keeps the partial copy of a defragmentation, so the disk stays full until somebody deletes it.
+func TestPrintedStepFreesTheDiskAfterAFailedDefragmentation(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	m := usual(t, variables)
+	m.Run(remount)
+	m.write()
+	m.comesUp()
+	m.Run("for key in $(seq 8); do head -c 1000000 /dev/zero | " + m.client(time.Minute) + "put $key; done")
+	m.Run("mount -o remount,size=$(($(du -sk " + dataDir + " | cut -f1) + 4000))k " + dataDir)
+
+	defragment := "etcd-monitor ctl defrag --local --allow-outage --min-gain=0 --min-quota-share=0 --yes"
+	m.expect(defragment, 1, "may not fit on its disk", "delete member/snap/db.tmp.*")
+
+	deleteCopies := host.DeletePartialCopies(dataDir)
+	m.expect(diagnose, 3, "[out_of_disk_space]", deleteCopies)
+	copies := dataDir + "/member/snap/db.tmp.*"
+	m.Run("(flock 9 && " + deleteCopies + ") 9<" + copies + " && test -e " + copies) // A running defragmentation holds this lock.
+	m.Run(deleteCopies + " && test ! -e " + copies)
+
+	m.Run("mount -o remount,size=1g " + dataDir)
+	m.expect(defragment, 0)
+	m.expect(diagnose, 0)
+}
+
+// etcd tries only once to reserve its next WAL file, and exits when it needs the file, even if there is room by then.
+func TestMemberWithoutSpareWALNeedsARestart(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	m := usual(t, variables)
+	m.Run(remount + "mount -o remount,size=100m " + dataDir)
+	m.write()
+	m.comesUp()
+	m.expect(diagnose, 3, "the next WAL file needs 64 MB")
+
+	m.Run("mount -o remount,size=1g " + dataDir)
+	m.expect(diagnose, 3, "etcd does not try again", "systemctl restart etcd")
+
+	m.stop()
+	m.comesUp()
+	m.expect(diagnose, 0)
 }
 
 func TestWALDiskInClosedDirectoryIsNotCalledUnmounted(t *testing.T) {

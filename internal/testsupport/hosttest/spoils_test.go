@@ -126,7 +126,7 @@ func ofData() (all []spoil) {
 		spoil{name: "data is a file", names: names, do: script("rm -r " + dataDir + "; touch " + dataDir)},
 		spoil{name: "data read-only", names: names, byCommands: true, do: script(remount + "mount -o remount,ro " + dataDir)},
 		spoil{
-			name: "disk full", names: names, also: []check.ID{check.DiskFull, check.ErrorSurvived},
+			name: "disk full", names: names, also: []check.ID{check.DiskFull, check.OutOfDiskSpace, check.ErrorSurvived},
 			do: script(remount + "mount -o remount,size=$(du -sk " + dataDir + " | cut -f1)k " + dataDir),
 		},
 		spoil{name: "db locked", names: names, do: script("flock " + db + " sleep 1000 >/dev/null 2>&1 & until ! flock -n " + db + " true; do :; done")},
@@ -144,7 +144,7 @@ func ofData() (all []spoil) {
 // ofStorage needs a disk with limits, or data with a history.
 func ofStorage() []spoil {
 	names := []string{dataDir}
-	full := []check.ID{check.DiskFull, check.ErrorSurvived}
+	full := []check.ID{check.DiskFull, check.OutOfDiskSpace, check.ErrorSurvived}
 	afterSnapshot := func(command string) func(*member) {
 		return func(m *member) {
 			m.set("snapshot-count", "2")
