@@ -255,8 +255,13 @@ func TestCheckOfReplacedBackupNamesRecordToRemove(t *testing.T) {
 			remove: func(record string) { etcdtest.OK(t, os.Remove(record)) },
 		},
 	} {
-		place.write(first)
-		_, err := l.snapshot(t.Context(), t, server.URL, "check", file)
+		// Another tool may reuse a name, but nothing may replace a backup that we have saved.
+		for _, content := range [][]byte{first, second} {
+			place.write(content)
+			_, err := l.snapshot(t.Context(), t, server.URL, "check", file)
+			etcdtest.OK(t, err)
+		}
+		_, err := l.snapshot(t.Context(), t, server.URL, "save", "--no-proof", file)
 		etcdtest.OK(t, err)
 
 		place.write(second)
