@@ -34,14 +34,18 @@ func addUnlock(cmd *kingpin.CmdClause, t *target) cli.Action {
 			return err
 		}
 
+		text := stdout
+		if t.output == "json" {
+			text = stderr
+		}
+		released, err := change.releaseLock(ctx, c, holders, text, stderr)
+		if change.dryRun && len(holders) > 0 {
+			fmt.Fprintf(text, "If that operation is no longer running, release the lock with: %s unlock\n", facts.Ctl(nil))
+		}
+
 		if t.output != "json" {
-			_, err := change.releaseLock(ctx, c, holders, stdout, stderr)
-			if change.dryRun && len(holders) > 0 {
-				fmt.Fprintf(stdout, "If that operation is no longer running, release the lock with: %s unlock\n", facts.Ctl(nil))
-			}
 			return err
 		}
-		released, err := change.releaseLock(ctx, c, holders, stderr, stderr)
 		return errors.Join(err, printJSON(stdout, UnlockResult{append([]ops.Holder{}, holders...), released}))
 	}
 }

@@ -318,9 +318,14 @@ func (RepairCorrupt) Name() string { return "repair corrupt" }
 // Plan implements Operation.
 func (r RepairCorrupt) Plan(f Facts) Plan {
 	p := r.planRepair(f)
-	if !f.CannotConnect() {
-		f.adviseCoverage(&p)
-		f.warnOfRejectedWrites(&p)
+	p.Agreement = f.agreement()
+	if f.CannotConnect() {
+		return p
+	}
+
+	f.adviseCoverage(&p)
+	for _, warning := range f.spaceWarnings() {
+		p.advise("Warning: " + warning)
 	}
 	return p
 }

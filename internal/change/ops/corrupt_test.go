@@ -188,3 +188,27 @@ func compared(t *testing.T, c *Cluster, o Operation) Plan {
 	etcdtest.OK(t, err)
 	return c.Plan(t.Context(), o, f, func(err error) { t.Error(err) })
 }
+
+func TestRepairCorruptReportsAgreementToPrograms(t *testing.T) {
+	for name, c := range map[string]struct {
+		facts              Facts
+		data, warning      string
+		compared, warnings int
+	}{
+		"all agree":      {facts: healthy(3, hashed("aaa")), data: "same", compared: 3},
+		"the only voter": {facts: healthy(1, hashed("-")), data: "same", compared: 1},
+		"one is down":    {facts: healthy(3, down(3), hashed("aa-")), data: "same", compared: 2, warnings: 1, warning: "m3"},
+		"one differs":    {facts: healthy(3, hashed("aab")), data: "different", compared: 3, warnings: 1, warning: "m3 differs"},
+		"only one hash":  {facts: healthy(3, hashed("a--")), data: "unknown", compared: 1},
+		"an alarm":       {facts: healthy(3, corrupt, hashed("aaa")), data: "same", compared: 3, warnings: 1, warning: "CORRUPT"},
+	} {
+		p := RepairCorrupt{}.Plan(c.facts)
+		a := p.Agreement
+		if a.Data != c.data || len(a.Compared) != c.compared || len(a.Warnings) != c.warnings || !strings.Contains(strings.Join(a.Warnings, ""), c.warning) {
+			t.Errorf("%s: %+v", name, a)
+		}
+		if advice := strings.Join(p.Advice, "\n"); strings.Contains(advice, "repair corrupt") {
+			t.Errorf("%s: the command advises itself: %s", name, advice)
+		}
+	}
+}

@@ -44,6 +44,8 @@ type Plan struct {
 	KeyUsage
 	// Keys describes the keys to create. It is nil for operations that create no keys.
 	Keys *KeyPlan `json:"keys,omitempty"`
+	// Agreement is nil for operations other than [RepairCorrupt].
+	Agreement *Agreement `json:"agreement,omitempty"`
 
 	pause time.Duration // the pause between defragmenting two members
 }
