@@ -163,6 +163,6 @@ func TestScriptExplainsThatItCannotRecordItsProgress(t *testing.T) {
 }
 
 func TestLastScriptSaysHowToPassVariables(t *testing.T) {
-	s := writeScripts(t, Site{}, VerifyDataStep("").At(Site{}))
+	s := writeScripts(t, Site{}, VerifyDataStep("", Expected{}).At(Site{}))
 	s.expect(`sh "$1"`, true, "sudo -E")
 }

@@ -1,11 +1,6 @@
 package platform
 
-import (
-	"fmt"
-	"strings"
-
-	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
-)
+import "github.com/etcd-monitor/etcd-monitor/internal/base/display"
 
 // ManualStep is a step that an operator carries out on a machine.
 type ManualStep struct {
@@ -34,47 +29,4 @@ func (s ManualStep) At(site Site) display.Step {
 		step.Commands = s.commandsAt(site)
 	}
 	return step
-}
-
-// oneMember is the machine of a step that only reads, and can do so on any member's host.
-const oneMember = "one member"
-
-// verifyWaitSeconds is how long the final check waits for etcd. It allows 20 seconds for the kubelet to notice
-// a manifest, plus time for an election.
-const verifyWaitSeconds = 30
-
-// PlannedMember is a member that must be working at the end of a plan.
-type PlannedMember struct{ Name, PeerURL string }
-
-// VerifyDataStep returns the last step of a plan, which counts the keys and compares the members. The step always
-// exits successfully. ctl is the ctl command prefix for the cluster, or "" if the cluster's address is
-// unknown. Without planned members, the step expects the voters in the cluster's member list.
-func VerifyDataStep(ctl string, planned ...PlannedMember) ManualStep {
-	outline := "this machine: reads the data back; changes nothing"
-	text := "Count the keys, and compare the members. Keep the old data until you know that all keys are there."
-	if ctl == "" {
-		outline = oneMember + ": reads the data back; changes nothing"
-		text += " Run this on a member's host, or set ETCDCTL_ENDPOINTS."
-	}
-
-	var entries []string
-	for _, m := range planned {
-		entries = append(entries, m.Name+"="+m.PeerURL)
-	}
-	list := quoted(strings.Join(entries, ","))
-
-	return Manual(outline, text, func(site Site) []string {
-		seconds := verifyWaitSeconds
-		if display.IsInstruction(site.Start()[0]) { // No command has started etcd, so there is nothing to wait for.
-			seconds = 0
-		}
-		with := func(client string) []string {
-			return []string{fmt.Sprintf("read_back %d %s %s", seconds, list, client)}
-		}
-
-		if ctl != "" {
-			return with(ctl)
-		}
-		return display.IfElse(`[ -n "${ETCDCTL_ENDPOINTS-}" ]`, with("etcd-monitor ctl"), with("etcd-monitor ctl --local"))
-	})
 }

@@ -166,16 +166,6 @@ case "$*" in *"$FAILS"*) exit 1 ;; esac`
 	}
 }
 
-// The advice of repair corrupt is for a cluster that has worked. After a restore, it would spread the wrong backup.
-func TestCompareMembersHidesRepairAdvice(t *testing.T) {
-	client := display.Function("client", `echo '"m3 has different data from m1 and m2"'`, "echo 'Run member replace.' >&2", "return 1")
-	out, err := exec.CommandContext(t.Context(), "sh", "-c", Script(client, "planned=", "compare_members client")[0]).CombinedOutput()
-
-	if err != nil || !strings.Contains(string(out), "m3 has different data") || strings.Contains(string(out), "member replace") {
-		t.Errorf("%v\n%s", err, out)
-	}
-}
-
 // asJSON returns commands as a script gets them.
 func asJSON(t *testing.T, commands ...string) []string {
 	t.Helper()
@@ -233,20 +223,6 @@ func TestRetryLoopPrintsOnlyLastError(t *testing.T) {
 	}
 }
 
-func TestVerifyDataStepAlwaysExitsZero(t *testing.T) {
-	const agreeing = "echo The alarm is not active, and all agree"
-	verdicts := map[string]string{agreeing: "is usable", "true": "NOT CONFIRMED", "false": "could not be read", "./absent": "could not be read"}
-
-	for client, verdict := range verdicts {
-		out, err := exec.CommandContext(t.Context(), "sh", "-c", VerifyDataStep(client).At(Site{}).Commands[0]).CombinedOutput()
-
-		succeeded := strings.Contains(string(out), "succeeded")
-		if err != nil || succeeded != (client == agreeing) || !strings.Contains(string(out), verdict) {
-			t.Errorf("%s: %v\n%s", client, err, out)
-		}
-	}
-}
-
 func TestPipelineRunsOnlyInItsBlock(t *testing.T) {
 	t.Chdir(t.TempDir())
 	const pipeline = "echo data | cat > unpacked"
@@ -279,24 +255,6 @@ func TestPeersInSettingsDemandConfirmationOnlyWithLeader(t *testing.T) {
 			if want := passes || confirmation != ""; (err == nil) != want {
 				t.Errorf("%s%s: %v\n%s", confirmation, answer, err, out)
 			}
-		}
-	}
-}
-
-func TestOnlyPlannedMembersCountAsCompared(t *testing.T) {
-	for checked, want := range map[string]int{
-		"2 of 2 voting members: a (http://a:1), b (http://b:1)": 2,
-		"2 of 2 voting members: a (http://x:1), y (http://b:1)": 2,
-		"2 of 2 voting members: a (http://a:1), y (http://y:1)": 1,
-		"2 of 2 voting members: x (http://x:1), y (http://y:1)": 0,
-		"1 of 2 voting members: a (http://b:1)":                 1,
-	} {
-		comparison := "comparison=" + quoted(`"Checked `+checked+`."`)
-		step := Script("export usable=yes planned=a=http://a:1,b=http://b:1 "+comparison, "count_members", `[ "$usable" = yes ]`)[0]
-
-		out, err := exec.CommandContext(t.Context(), "sh", "-c", step).CombinedOutput()
-		if !strings.Contains(string(out), fmt.Sprintf("Compared %d of 2", want)) || (err == nil) != (want == 2) {
-			t.Errorf("%s: %v\n%s", checked, err, out)
 		}
 	}
 }

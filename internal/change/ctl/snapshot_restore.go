@@ -182,8 +182,9 @@ func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.
 	unpack, file := contents.UnpackCommand(ctx, s.file)
 	restore := snapshot.Restore{
 		File: file, Members: r.Members, Token: token, DataDir: dataDir, Copied: contents.Copied, UnpackCommand: unpack,
-		Bump: s.revisionBump(contents, len(r.Members), now, stderr), PlanID: newPlanID(), Size: contents.UnpackedSize(), SHA256: contents.UnpackedSHA256(),
+		TokenIsGiven: s.token != "", PlanID: newPlanID(), Size: contents.UnpackedSize(), SHA256: contents.UnpackedSHA256(),
 	}
+	s.planRevision(&restore, contents, now, stderr)
 	if datadir.Contains(s.file) {
 		restore.CopyTo, err = datadir.DirOutsideMember()
 	}
@@ -192,7 +193,7 @@ func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.
 	// and block the restore. The checksum is skipped for a single member, which has no peer to diverge from.
 	mayChange := contents.Copied && restore.CopyTo != ""
 	if mayChange && len(r.Members) == 1 {
-		restore.SHA256 = ""
+		restore.SHA256, restore.Revision, restore.Keys = "", 0, nil
 	}
 	return restore, err
 }
@@ -211,24 +212,25 @@ func (t *target) localBackup(ctx context.Context, name string, stderr io.Writer)
 	return local, err
 }
 
-// revisionBump returns the amount that the restore adds to the revision, or 0.
-func (s *snapshotRestore) revisionBump(contents snapshot.Contents, members int, now time.Time, stderr io.Writer) int64 {
-	if !s.needsRevisionBump(contents, stderr) {
-		return 0
-	}
+// planRevision sets what the restore adds to the revision, and the revision and the keys with which it ends.
+func (s *snapshotRestore) planRevision(r *snapshot.Restore, contents snapshot.Contents, now time.Time, stderr io.Writer) {
+	keyspace, err := contents.Keyspace(s.file, os.TempDir())
 
-	// With a given token, each member can print its own plan, and all must arrive at the same revision.
-	if s.token != "" && members > 1 {
+	switch {
+	case !s.needsRevisionBump(contents, stderr):
+	case s.token != "" && len(r.Members) > 1: // Each member can print its own plan, and all must arrive at the same revision.
 		fmt.Fprint(stderr, shellComment("etcd-monitor: warning: with --initial-cluster-token, the revision rises by only a billion. "+
 			"Omit the flag if the cluster was restored since this backup, or watches will miss writes."))
-		return snapshot.FixedBump
+		r.Bump = snapshot.FixedBump
+	default:
+		r.Bump = snapshot.BumpAt(now, keyspace.LastChange)
 	}
 
-	revision, err := contents.LastChange(s.file, os.TempDir())
-	if err != nil {
-		fmt.Fprint(stderr, shellComment("etcd-monitor: warning: the revision may rise further than necessary: "+err.Error()))
+	if err != nil { // A full temporary directory must not block a restore.
+		fmt.Fprint(stderr, shellComment("etcd-monitor: warning: the number of restored keys cannot be checked: "+err.Error()))
+		return
 	}
-	return snapshot.BumpAt(now, revision)
+	r.Revision, r.Keys = keyspace.LastChange+r.Bump, &keyspace.Keys
 }
 
 // checkMembers returns the lines about the members for the outline, or an error if they do not fit this host.

@@ -45,10 +45,7 @@ func (p *planner) restoreNewCluster(self backup.Member, check platform.ManualSte
 		why = "etcd panics if the member does not vote"
 	}
 
-	restore := snapshot.Restore{
-		File: p.DataDir + "/member/snap/db", Copied: true, DataDir: p.DataDir,
-		Members: []backup.Member{self}, Token: fmt.Sprintf("recovered-%s-%d", s.id, *s.Index),
-	}
+	restore := p.ownRestore(self)
 	note, place := p.placeDirectory()
 	text := "On " + s.Member + ", restore the member's own database. " +
 		"It then forms a single-member cluster with new IDs, and the old data stays beside the data directory. " +
@@ -56,6 +53,14 @@ func (p *planner) restoreNewCluster(self backup.Member, check platform.ManualSte
 
 	const does = "moves the data aside, starts a new cluster from its database"
 	p.Steps = append(p.Steps, p.survivorStep(does, text, append(place, restore.ReplaceCommands(self)...), platform.Site.StartAndWait), check)
+}
+
+// ownRestore describes the restore of the chosen member's own database.
+func (p *planner) ownRestore(self backup.Member) snapshot.Restore {
+	return snapshot.Restore{
+		File: p.DataDir + "/member/snap/db", Copied: true, DataDir: p.DataDir,
+		Members: []backup.Member{self}, Token: fmt.Sprintf("recovered-%s-%d", p.chosen.id, *p.chosen.Index),
+	}
 }
 
 // stopOthersStep returns the step that stops every member except the chosen one and moves its data aside, so that

@@ -8,7 +8,6 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
-	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
@@ -124,7 +123,7 @@ func (p *planner) replayInPlace() {
 			"run this command again with --use="+display.ShellQuote(p.useFlagValue(p.chosen)))
 
 	endpoints, note := p.endpointsOf(cluster.FindMember(p.members(), p.chosen.id))
-	count := platform.VerifyDataStep(p.Facts.Ctl(endpoints), snapshot.Planned(p.Voters)...)
+	count := p.verifyStep(p.Facts.Ctl(endpoints), p.chosen.ClusterID)
 	count.Text += note
 	p.Steps = append(p.Steps, count)
 

@@ -59,7 +59,8 @@ func (p *planner) addSteps() {
 		if p.chosen.replay != nil {
 			p.SiteSteps = append(p.SiteSteps, p.replayStep(p.chosen).At(p.Site))
 		}
-		p.SiteSteps = append(p.SiteSteps, own, platform.VerifyDataStep(p.ctlAfterRestore(), snapshot.Planned(p.Voters)...).At(p.Site))
+		expected := platform.Expected{Members: snapshot.Planned(p.Voters)} // The platform may give the cluster a new ID.
+		p.SiteSteps = append(p.SiteSteps, own, platform.VerifyDataStep(p.ctlAfterRestore(), expected).At(p.Site))
 	}
 }
 
@@ -142,7 +143,7 @@ func (p *planner) rebuildFromSurvivor() {
 
 	endpoints, note := p.endpointsOf(listed)
 	ctl := p.Facts.Ctl(endpoints)
-	member := s.id.String()
+	member, clusterID := s.id.String(), s.ClusterID
 	switch check := p.dataCheckStep(ctl, note); s.method {
 	case startSoleVoter:
 		p.startNormally(check)
@@ -154,6 +155,7 @@ func (p *planner) rebuildFromSurvivor() {
 		self.Name = cmp.Or(self.Name, s.Member)
 		p.restoreNewCluster(self, check)
 		member = display.ShellQuote(self.Name) // Identify the member by name, because a restore changes its ID.
+		clusterID = p.ownRestore(self).ClusterID()
 	}
 
 	p.updatePeerURLs(ctl, member, self)
@@ -165,7 +167,16 @@ func (p *planner) rebuildFromSurvivor() {
 	if len(p.Voters) > 0 {
 		p.Voters = append([]backup.Member{self}, members...)
 	}
-	p.Steps = append(p.Steps, platform.VerifyDataStep(ctl, snapshot.Planned(p.Voters)...))
+	p.Steps = append(p.Steps, p.verifyStep(ctl, clusterID))
+}
+
+// verifyStep returns the last step of a plan in which the members start with the chosen source's data.
+func (p *planner) verifyStep(ctl, clusterID string) platform.ManualStep {
+	expected := platform.Expected{Members: snapshot.Planned(p.Voters), ClusterID: clusterID}
+	if revision := p.chosen.Revision; revision != nil {
+		expected.Revision = *revision
+	}
+	return platform.VerifyDataStep(ctl, expected)
 }
 
 // endpointsOf returns the endpoints at which the printed commands reach the survivor, or nil to keep the

@@ -137,13 +137,31 @@ func Members(file string) ([]cluster.ListedMember, error) {
 	return d.Members, nil
 }
 
-// LastChange returns the revision of the last change that a database stores, or 0 if it has none.
-func LastChange(file string) (int64, error) {
+// Keyspace summarises the keys that etcd loads from a database.
+type Keyspace struct {
+	// LastChange is the revision of the last change that the database stores, or 0 if it has none. etcdutl adds a bump to it.
+	LastChange int64
+	Keys       int
+}
+
+// ReadKeyspace replays the changes in a database, as restore in etcd's server/storage/mvcc/kvstore.go does.
+func ReadKeyspace(file string) (Keyspace, error) {
 	var d Database
-	if err := viewDatabase(file, func(tx *bbolt.Tx) error { return forEachInBucket(tx, "key", d.recordChange) }); err != nil {
-		return 0, fmt.Errorf("read the revision in %s: %w", file, err)
+	keys := map[string]bool{}
+	replay := func(place, change []byte) error {
+		key := string(wire.Find(change, keyField).Bytes)
+		if isTombstone := len(place) > revisionSize; isTombstone {
+			delete(keys, key)
+		} else if key != "" { // A bump is stored as a change without a key.
+			keys[key] = true
+		}
+		return d.recordChange(place, change)
 	}
-	return d.Revision, nil
+
+	if err := viewDatabase(file, func(tx *bbolt.Tx) error { return forEachInBucket(tx, "key", replay) }); err != nil {
+		return Keyspace{}, fmt.Errorf("read the keys in %s: %w", file, err)
+	}
+	return Keyspace{LastChange: d.Revision, Keys: len(keys)}, nil
 }
 
 // errFound is a sentinel that stops an iteration at the first match.

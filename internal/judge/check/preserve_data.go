@@ -71,7 +71,8 @@ func (s *Situation) dataPreservingSteps(m *host.Member, f Finding) []display.Ste
 			m.Settings.Get("data-dir").String()+" back; this loses no data. If the data is only an old copy, follow the runbook instead."), start)
 	}
 
-	replay := m.Data.Stored.Or(host.Stored{}).Replay
+	stored := m.Data.Stored.Or(host.Stored{})
+	replay := stored.Replay
 	if replay == nil || m.Site.DataDir == "" {
 		return nil
 	}
@@ -83,7 +84,11 @@ func (s *Situation) dataPreservingSteps(m *host.Member, f Finding) []display.Ste
 	}
 
 	s.usedSite = true
-	count := platform.VerifyDataStep(s.ctlPrefix()).At(m.Site)
+	var expected platform.Expected
+	if stored.ClusterID != 0 {
+		expected.ClusterID = stored.ClusterID.String()
+	}
+	count := platform.VerifyDataStep(s.ctlPrefix(), expected).At(m.Site)
 	return []display.Step{
 		display.Do("Repair the data of "+f.Member+" without losing any writes. "+replay.String(), replay.Commands(m.Site)...),
 		display.Do("When a majority of the members is running, count the keys. "+

@@ -163,7 +163,7 @@ var quorumDrills = []Drill{{
 		m1.Run(etcdctl+"snapshot save b.db", "cp b.db first.db", etcdctl+"put later value", etcdctl+"snapshot save second.db")
 		plan := m1.Run("etcd-monitor ctl snapshot restore b.db")
 		ofM3, last := stepWith(s, plan, "machine of m3"), stepWith(s, plan, "Count the keys")
-		s.RequireOutput(m1.Run(last), "The members have the same data")
+		s.RequireOutput(m1.RunExpectingFailure(last), "OTHER DATA IS SERVED", "It has its old data")
 
 		m3.Run("cp second.db b.db")
 		s.RequireOutput(m3.RunExpectingFailure(ofM3), "is not the backup")
@@ -180,15 +180,15 @@ var quorumDrills = []Drill{{
 		for _, m := range s.Machines() {
 			s.Eventually(m.Name()+" serves", m.Read)
 		}
-		compared := m1.Run(last)
-		s.RequireOutput(compared, "m3 has different data", "THE MEMBERS DIFFER")
+		compared := m1.RunExpectingFailure(last)
+		s.RequireOutput(compared, "differs from that of", "THE MEMBERS DIFFER")
 		lacks(s, compared, "member replace")
 
-		// Without a majority for either copy, the comparison has other words.
+		// The difference also counts without a majority for either copy.
 		s.Machine(2).Run("systemctl stop etcd")
 		s.Eventually("m1 serves", m1.Read)
 		s.Eventually("m3 serves", m3.Read)
-		s.RequireOutput(m1.Run(last), "THE MEMBERS DIFFER")
+		s.RequireOutput(m1.RunExpectingFailure(last), "THE MEMBERS DIFFER")
 
 		carryOut(s, reprinted(plan))
 		s.AwaitRecovery(3)

@@ -52,7 +52,8 @@ func TestPastedRestorePlanRunsOnlyWhenSafe(t *testing.T) {
 	m.expect("mv /run/b.db /run/gone.db; setsid -w "+paste, 1)
 	untouched()
 
-	m.expect("mv /run/gone.db /run/b.db; setsid -w "+paste, 0)
+	// Only the last step fails, because the stand-in has left etcd to start without data.
+	m.expect("mv /run/gone.db /run/b.db; setsid -w "+paste, 1, "OTHER DATA IS SERVED: a member of cluster")
 	m.Run("ls " + dataDir + "/member/restored " + dataDir + ".old.*/member/snap/db")
 	m.expect("sh /run/plan", 1, "already changed this machine")
 }

@@ -137,7 +137,11 @@ func (c Contents) unpack(file, work string, minFree int64) (unpacked string, don
 	if len(c.Packing) == 0 {
 		return file, func() {}, nil
 	}
+	return c.extract(file, work, minFree)
+}
 
+// extract is like [Contents.unpack], but always creates a file.
+func (c Contents) extract(file, work string, minFree int64) (unpacked string, done func(), err error) {
 	backup.RemoveStale(work, "unpacked")
 	if err := checkFreeSpace(work, c.unpackedSize, minFree); err != nil {
 		return "", nil, err

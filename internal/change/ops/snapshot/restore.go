@@ -1,7 +1,6 @@
 package snapshot
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,6 +25,11 @@ type Restore struct {
 	// Bump is added to the backup's revision. Unless it is 0, the older revisions are marked as compacted.
 	// Watching clients, such as Kubernetes components, then notice that the data was rolled back.
 	Bump int64
+	// Revision and Keys describe the restored data, for the last step. They are 0 and nil if they are unknown.
+	Revision int64
+	Keys     *int
+	// TokenIsGiven is true if the user chose Token, so that the old cluster may have been created with it too.
+	TokenIsGiven bool
 	// Copied is true if the file is a copied database without a hash.
 	Copied bool
 	// UnpackCommand is the command that prints the content of File; see [Contents.UnpackCommand].
@@ -100,7 +104,7 @@ func (r Restore) PlatformSteps(site platform.Site, file string) []display.Step {
 		unpack.Text = "Unpack the backup."
 		steps = append(steps, unpack)
 	}
-	return append(steps, own, platform.VerifyDataStep(r.Ctl, Planned(r.Members)...).At(site))
+	return append(steps, own, platform.VerifyDataStep(r.Ctl, platform.Expected{Members: Planned(r.Members)}).At(site))
 }
 
 func (r Restore) guardCommands(site platform.Site) []string {
@@ -218,7 +222,7 @@ func (r Restore) switchOverSteps() []platform.ManualStep {
 			func(site platform.Site) []string {
 				return slices.Concat([]string{r.doneMarker().Present()}, site.Reload(), site.Start(pods...))
 			}),
-		platform.VerifyDataStep(r.Ctl, Planned(r.Members)...),
+		platform.VerifyDataStep(r.Ctl, r.expected()),
 	}
 }
 
@@ -343,14 +347,6 @@ func (r Restore) checkMembers() error {
 func (r Restore) command(m backup.Member) string {
 	return platform.Call("etcdutl", "snapshot", "restore", r.File, "--name", m.Name, "--initial-cluster", InitialCluster(r.Members),
 		"--initial-cluster-token", r.Token, "--initial-advertise-peer-urls", strings.Join(m.PeerURLs, ","), "--data-dir", r.DataDir) + r.optionalFlags()
-}
-
-// Planned returns the members in the form that the last step of a plan needs.
-func Planned(members []backup.Member) (planned []platform.PlannedMember) {
-	for _, m := range members {
-		planned = append(planned, platform.PlannedMember{Name: m.Name, PeerURL: cmp.Or(m.PeerURLs...)})
-	}
-	return planned
 }
 
 // InitialCluster returns the members in the format of etcd's --initial-cluster.

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/datadir"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
 // FixedBump is the amount that etcd's documentation recommends adding to the revision in a restore. It exceeds the
@@ -27,12 +28,18 @@ func BumpAt(now time.Time, revision int64) int64 {
 	return target - revision
 }
 
-// LastChange returns the revision to which etcdutl adds a bump. A packed backup is first unpacked under work.
-func (c Contents) LastChange(file, work string) (int64, error) {
-	database, done, err := c.unpack(file, work, 0)
+// Keyspace summarises the keys in a backup. A packed backup, or the database of a running member, is first copied
+// under work.
+func (c Contents) Keyspace(file, work string) (datadir.Keyspace, error) {
+	open := c.unpack
+	if backup.InUse(file) {
+		open = c.extract
+	}
+
+	database, done, err := open(file, work, 0)
 	if err != nil {
-		return 0, err
+		return datadir.Keyspace{}, err
 	}
 	defer done()
-	return datadir.LastChange(database)
+	return datadir.ReadKeyspace(database)
 }

@@ -1,0 +1,62 @@
+package snapshot
+
+import (
+	"cmp"
+	"crypto/sha1"
+	"encoding/binary"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
+)
+
+// expected describes the cluster that [Restore.Steps] creates.
+func (r Restore) expected() platform.Expected {
+	e := platform.Expected{Members: Planned(r.Members), ClusterID: r.ClusterID(), Revision: r.Revision, Keys: r.Keys}
+	if r.TokenIsGiven {
+		e.Ambiguous = &platform.Placement{DataDir: r.DataDir, Done: r.doneMarker()}
+	}
+	return e
+}
+
+// ClusterID returns the ID of the restored cluster, or "" if etcdutl would reject a peer URL. It follows
+// computeMemberID and genID in etcd's server/etcdserver/api/membership, which are the same in 3.5 to 3.7.
+func (r Restore) ClusterID() string {
+	var ids []uint64
+	for _, m := range r.Members {
+		var urls []string
+		for _, text := range m.PeerURLs {
+			u, err := url.Parse(strings.TrimSpace(text))
+			if err != nil {
+				return ""
+			}
+			urls = append(urls, u.String())
+		}
+
+		slices.Sort(urls)
+		ids = append(ids, hashToID([]byte(strings.Join(urls, "")+r.Token)))
+	}
+	slices.Sort(ids)
+
+	var all []byte
+	for _, id := range ids {
+		all = binary.BigEndian.AppendUint64(all, id)
+	}
+	return cluster.ID(hashToID(all)).String()
+}
+
+func hashToID(data []byte) uint64 {
+	sum := sha1.Sum(data)
+	return binary.BigEndian.Uint64(sum[:])
+}
+
+// Planned returns the members in the form that the last step of a plan needs.
+func Planned(members []backup.Member) (planned []platform.PlannedMember) {
+	for _, m := range members {
+		planned = append(planned, platform.PlannedMember{Name: m.Name, PeerURL: cmp.Or(m.PeerURLs...)})
+	}
+	return planned
+}

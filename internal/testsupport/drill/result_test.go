@@ -1,0 +1,67 @@
+package drill
+
+import (
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+)
+
+const (
+	usable      = "The cluster is usable"
+	unconfirmed = "NOT CONFIRMED"
+	otherData   = "OTHER DATA IS SERVED"
+)
+
+// resultDrills are about the last step of a plan, which tells the restored data from any other.
+var resultDrills = []Drill{{
+	Name:    "the last step tells the restored data from the old, whatever clients have done since",
+	Options: etcdtest.Options{Members: 1},
+	Quick:   true,
+	Run: func(s *Site) {
+		m1 := s.Machine(1)
+		m1.Run("etcdctl put gone value", "etcdctl del gone", "etcdctl snapshot save b.db")
+		plan := m1.Run("etcd-monitor ctl snapshot restore b.db --initial-cluster=m1=" + m1.PeerURL() + ",m1=HTTP://127.0.0.1:1")
+		last := stepWith(s, plan, "Count the keys")
+		s.RequireOutput(m1.RunExpectingFailure(last), otherData)
+
+		carryOut(s, plan)
+		s.RequireOutput(m1.Run("etcdctl del --prefix "+TestKeyPrefix, last), usable)
+		s.RequireOutput(m1.Run("etcd-monitor ctl compaction --keep=0 --yes", last), usable)
+
+		m1.Run("etcdctl user add root:secret", "etcdctl user grant-role root root", "etcdctl auth enable")
+		s.RequireOutput(m1.Run(last), unconfirmed)
+	},
+}, {
+	Name:    "the old cluster has the token of the restore",
+	Options: etcdtest.Options{Members: 1},
+	Run: func(s *Site) {
+		const restore = "etcd-monitor ctl snapshot restore --initial-cluster-token=always "
+		m1 := s.Machine(1)
+		m1.Run("etcdctl snapshot save b.db", "etcdctl put later value", "etcdctl snapshot save later.db")
+		carryOut(s, m1.Run(restore+"b.db"))
+
+		ofLater := stepWith(s, m1.Run(restore+"later.db"), "Count the keys")
+		s.RequireOutput(m1.RunExpectingFailure(ofLater), otherData, "the revision is")
+		m1.Run("etcdctl del --prefix " + TestKeyPrefix)
+		s.RequireOutput(m1.RunExpectingFailure(ofLater), otherData, "has 0 keys")
+
+		// This cluster has the ID and the whole history of the backup.
+		plan := m1.Run(restore + "b.db")
+		last := stepWith(s, plan, "Count the keys")
+		s.RequireOutput(m1.Run(last), "the same token", unconfirmed)
+
+		carryOut(s, plan)
+		s.RequireOutput(m1.Run(last), usable)
+	},
+}, {
+	Name: "one member still serves its old data",
+	Run: func(s *Site) {
+		m1 := s.Machine(1)
+		m1.Run("etcd-monitor ctl snapshot save b.db")
+		plan := m1.Run("etcd-monitor ctl snapshot restore b.db")
+		for _, m := range s.Machines()[:2] {
+			m.Run(stepWith(s, plan, "machine of "+m.Name()), stepWith(s, plan, "every member above"), stepWith(s, plan, "with restored data"))
+		}
+
+		s.Eventually("m1 serves", m1.Read)
+		s.RequireOutput(m1.RunExpectingFailure(stepWith(s, plan, "Count the keys")), otherData, "followed another plan")
+	},
+}}
