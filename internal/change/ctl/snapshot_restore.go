@@ -222,6 +222,8 @@ func (s *snapshotRestore) planRevision(r *snapshot.Restore, contents snapshot.Co
 		fmt.Fprint(stderr, shellComment("etcd-monitor: warning: with --initial-cluster-token, the revision rises by only a billion. "+
 			"Omit the flag if the cluster was restored since this backup, or watches will miss writes."))
 		r.Bump = snapshot.FixedBump
+	case err != nil:
+		r.Bump, r.BumpIsTarget = snapshot.BumpAt(now, 0), true
 	default:
 		r.Bump = snapshot.BumpAt(now, keyspace.LastChange)
 	}

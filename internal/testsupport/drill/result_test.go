@@ -64,4 +64,23 @@ var resultDrills = []Drill{{
 		s.Eventually("m1 serves", m1.Read)
 		s.RequireOutput(m1.RunExpectingFailure(stepWith(s, plan, "Count the keys")), otherData, "followed another plan")
 	},
+}, {
+	Name:    "a packed backup is restored for Kubernetes without a temporary directory",
+	Options: etcdtest.Options{Members: 1},
+	Run: func(s *Site) {
+		const restore = "etcd-monitor ctl snapshot restore --kubernetes=yes "
+		m1 := s.Machine(1)
+		m1.Run("etcdctl snapshot save first.db")
+		carryOut(s, m1.Run(restore+"first.db"))
+		m1.Run("etcdctl put later value", "etcdctl snapshot save later.db", "gzip -k later.db")
+
+		plan := m1.Run("TMPDIR=/dev/null " + restore + "later.db.gz --initial-cluster=m1=" + m1.PeerURL())
+		carryOut(s, plan)
+		s.RequireOutput(m1.Run("etcdctl get x -w fields"), `"Revision" : `+s.Find(plan, `last < (\d+)`)+"\n")
+
+		// The keys of this backup include the trace of a bump.
+		plan = m1.Run(restore + "later.db")
+		carryOut(s, plan)
+		s.RequireOutput(m1.Run(stepWith(s, plan, "Count the keys")), usable)
+	},
 }}

@@ -25,6 +25,9 @@ type Restore struct {
 	// Bump is added to the backup's revision. Unless it is 0, the older revisions are marked as compacted.
 	// Watching clients, such as Kubernetes components, then notice that the data was rolled back.
 	Bump int64
+	// BumpIsTarget is true if the backup's revision is unknown. Bump is then the revision to reach, and each member
+	// works out the difference.
+	BumpIsTarget bool
 	// Revision and Keys describe the restored data, for the last step. They are 0 and nil if they are unknown.
 	Revision int64
 	Keys     *int
@@ -366,7 +369,7 @@ func (r Restore) optionalFlags() (flags string) {
 		flags += " --skip-hash-check"
 	}
 	if r.Bump > 0 {
-		flags += fmt.Sprintf(" --bump-revision %d --mark-compacted", r.Bump)
+		flags += " --bump-revision " + r.bumpAmount() + " --mark-compacted"
 	}
 	return flags
 }

@@ -1,6 +1,8 @@
 package snapshot
 
 import (
+	"fmt"
+	"strconv"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/datadir"
@@ -26,6 +28,18 @@ func BumpAt(now time.Time, revision int64) int64 {
 		return FixedBump
 	}
 	return target - revision
+}
+
+// bumpAmount returns the value of etcdutl's --bump-revision, for a shell. If a member has to work it out, it does so
+// like [BumpAt]. etcdutl prints the revision as the second field, and rejects the flag if that has failed.
+func (r Restore) bumpAmount() string {
+	if !r.BumpIsTarget {
+		return strconv.FormatInt(r.Bump, 10)
+	}
+
+	read := "fields=$(" + r.statusCommand() + ") && fields=${fields#*, } && last=${fields%%,*}"
+	subtract := fmt.Sprintf("echo $(($last < %[1]d ? %[1]d - $last : %[2]d))", r.Bump, FixedBump)
+	return `"$(` + read + " && " + subtract + `)"`
 }
 
 // Keyspace summarises the keys in a backup. A packed backup, or the database of a running member, is first copied
