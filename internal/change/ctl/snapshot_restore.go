@@ -30,6 +30,7 @@ type snapshotRestore struct {
 	out                                  scriptDir
 	kubernetes                           string
 	members                              []backup.Member // if empty, the backup's own members are used
+	oldMembers                           []backup.Member // the backup's own members, set by plan; nil if they are unknown
 }
 
 func addSnapshotRestore(cmd *kingpin.CmdClause, t *target) cli.Action {
@@ -94,7 +95,7 @@ func (s *snapshotRestore) run(ctx context.Context, site platform.Site, stdout, s
 		return json.NewEncoder(stdout).Encode(byMember)
 	}
 
-	r.Ctl = s.configuredCtlPrefix(ctx)
+	r.Ctl = s.configuredCtlPrefix(ctx, r.Members)
 	steps, err := restoreSteps(site, r)
 	if err != nil {
 		return err
@@ -113,7 +114,7 @@ func (s *snapshotRestore) run(ctx context.Context, site platform.Site, stdout, s
 // configuredCtlPrefix returns the ctl command prefix for the cluster in the configuration file, or "" if there is
 // no such cluster. The prefix ensures that the final key count queries that cluster rather than another etcd
 // on this host.
-func (s *snapshotRestore) configuredCtlPrefix(ctx context.Context) string {
+func (s *snapshotRestore) configuredCtlPrefix(ctx context.Context, planned []backup.Member) string {
 	t := s.target
 	if t.file == "" || t.local {
 		return ""
@@ -123,7 +124,7 @@ func (s *snapshotRestore) configuredCtlPrefix(ctx context.Context) string {
 	if err != nil || t.loadedConfig == nil || !t.loadedConfig.HasExplicitEndpoints() { // A broken configuration must not block a restore.
 		return ""
 	}
-	return config.ConnectByFile(t.file, c).Ctl()
+	return config.ConnectByFile(t.file, c).At(snapshot.EndpointsAfter(c.Endpoints, s.oldMembers, planned)...).Ctl()
 }
 
 // plan returns the plan for restoring the backup. The member list comes from --initial-cluster, the backup
@@ -166,15 +167,16 @@ func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.
 		fmt.Fprintln(stderr, "# etcd-monitor: warning: "+suspectDataWarning(s.file, r))
 	}
 
-	if len(s.members) > 0 {
-		r.Members = s.members
-	}
 	if len(r.Members) == 0 {
 		r.Members, err = contents.Members(s.file, os.TempDir())
-		if len(r.Members) == 0 {
-			return none, cli.UsageError(errors.Join(errors.New("--initial-cluster is required because neither the backup nor its record "+
-				"file lists the members"), err))
-		}
+	}
+	s.oldMembers = r.Members
+	if len(s.members) > 0 {
+		r.Members, err = s.members, nil // The old members only help the last step to find the cluster.
+	}
+	if len(r.Members) == 0 {
+		return none, cli.UsageError(errors.Join(errors.New("--initial-cluster is required because neither the backup nor its record "+
+			"file lists the members"), err))
 	}
 
 	now := time.Now()

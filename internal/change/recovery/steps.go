@@ -70,7 +70,7 @@ func (p *planner) ctlAfterRestore() string {
 	if len(p.Endpoints) == 0 {
 		return ""
 	}
-	return p.Facts.Ctl(nil)
+	return p.Facts.Ctl(snapshot.EndpointsAfter(p.Endpoints, snapshot.Voters(p.members()), p.Voters))
 }
 
 const diagnoseHint = " If etcd does not start, sudo etcd-monitor diagnose on its host looks for a setting, " +
@@ -141,7 +141,7 @@ func (p *planner) rebuildFromSurvivor() {
 		p.Steps = append(p.Steps, p.stopOthersStep())
 	}
 
-	endpoints, note := p.endpointsOf(listed)
+	endpoints, note := p.endpointsAfterMove(listed, self)
 	ctl := p.Facts.Ctl(endpoints)
 	member, clusterID := s.id.String(), s.ClusterID
 	switch check := p.dataCheckStep(ctl, note); s.method {
@@ -204,6 +204,29 @@ func (p *planner) endpointsOf(survivor cluster.ListedMember) (endpoints []string
 	}
 	return endpoints, fmt.Sprintf(" The commands use the new endpoints that you gave, of which one must lead to %s. Its old address is %s.",
 		name, strings.Join(survivor.ClientURLs, ","))
+}
+
+// endpointsAfterMove is like [planner.endpointsOf] for a survivor that the plan may put on another host. Its old
+// address stays among the endpoints, because only its peer address may have moved.
+func (p *planner) endpointsAfterMove(survivor cluster.ListedMember, planned backup.Member) (endpoints []string, note string) {
+	endpoints, note = p.endpointsOf(survivor)
+	known := endpoints
+	if known == nil {
+		known = p.Facts.Connection.Endpoints
+	}
+
+	isInPlace := len(p.Members) == 0 || snapshot.IsOnHostOf(survivor.PeerURLs, planned)
+	if isInPlace || snapshot.IsOnHostOf(known, planned) {
+		return endpoints, note
+	}
+
+	old := survivor.ClientURLs
+	if len(old) == 0 {
+		old = known
+	}
+	endpoints = append(snapshot.OnHostsOf(old, planned), known...)
+	return endpoints, fmt.Sprintf(" The commands look for %s at %s. If it has another client address, replace these in all commands.",
+		p.chosen.Member, strings.Join(endpoints, ","))
 }
 
 // dataCheckStep returns the step in which the operator verifies the new cluster's data.

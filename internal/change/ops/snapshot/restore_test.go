@@ -79,3 +79,27 @@ func TestEveryRestoreEndsAboveTheOneBefore(t *testing.T) {
 		t.Errorf("the bump with an unset clock is %d", bump)
 	}
 }
+
+func TestEndpointsFollowTheMembersToNewHosts(t *testing.T) {
+	on := func(hosts ...string) (members []backup.Member) {
+		for _, name := range hosts {
+			members = append(members, backup.Member{PeerURLs: []string{"https://" + name + ":2380"}})
+		}
+		return members
+	}
+
+	for _, c := range []struct {
+		endpoints string
+		planned   []backup.Member
+		want      string
+	}{
+		{endpoints: "https://a:2379 https://b:2379", planned: on("a", "b")},
+		{endpoints: "https://x:2379 https://balancer:443 unix:///run/etcd", planned: on("x", "y")},
+		{endpoints: "https://a:2379 https://b:2379", planned: on("x", "[::1]"), want: "https://x:2379 https://[::1]:2379"},
+		{endpoints: "http://a:1 http://b:1", planned: on("a"), want: "http://a:1"},
+	} {
+		if got := strings.Join(EndpointsAfter(strings.Fields(c.endpoints), on("a", "b"), c.planned), " "); got != c.want {
+			t.Errorf("%s on %v: got %q, want %q", c.endpoints, c.planned, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,76 @@
+package snapshot
+
+import (
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
+)
+
+// A plan is given only the members' new peer URLs. This file infers their client URLs, on the assumption that a
+// member serves clients on the host of its peer URL, with the same scheme and port as before.
+
+// IsOnHostOf reports whether one of the URLs has the host of a member's peer URL.
+func IsOnHostOf(urls []string, members ...backup.Member) bool {
+	return slices.ContainsFunc(hostsOf(urls), func(name string) bool { return slices.Contains(peerHosts(members), name) })
+}
+
+// OnHostsOf returns each of the client URLs on each host of the members.
+func OnHostsOf(clientURLs []string, members ...backup.Member) (urls []string) {
+	for _, u := range networkURLs(clientURLs) {
+		for _, u.Host = range peerHosts(members) {
+			urls = appendNew(urls, u.String())
+		}
+	}
+	return urls
+}
+
+// EndpointsAfter returns the endpoints of a restored cluster, or nil if the given ones still apply. An endpoint on a
+// host that the members have left is replaced, because the old cluster may still be running there.
+func EndpointsAfter(endpoints []string, old, planned []backup.Member) (after []string) {
+	for _, endpoint := range endpoints {
+		urls := []string{endpoint}
+		if IsOnHostOf(urls, old...) && !IsOnHostOf(urls, planned...) {
+			urls = OnHostsOf(urls, planned...)
+		}
+		after = appendNew(after, urls...)
+	}
+
+	if slices.Equal(after, endpoints) {
+		return nil
+	}
+	return after
+}
+
+func peerHosts(members []backup.Member) (hosts []string) {
+	for _, m := range members {
+		hosts = append(hosts, hostsOf(m.PeerURLs)...)
+	}
+	return hosts
+}
+
+func hostsOf(urls []string) (hosts []string) {
+	for _, u := range networkURLs(urls) {
+		hosts = append(hosts, u.Host)
+	}
+	return hosts
+}
+
+// networkURLs parses the URLs that have a host. It skips all others, such as Unix sockets.
+func networkURLs(texts []string) (urls []host.URL) {
+	for _, text := range texts {
+		if u, err := host.ParseURL(text); err == nil && !u.Unix() {
+			urls = append(urls, u)
+		}
+	}
+	return urls
+}
+
+func appendNew(list []string, urls ...string) []string {
+	for _, u := range urls {
+		if !slices.Contains(list, u) {
+			list = append(list, u)
+		}
+	}
+	return list
+}
