@@ -143,10 +143,14 @@ func formatSteps(lost, summary string, site platform.Site, steps []display.Step,
 	return b.String() + "\n" + shellComment("To get these steps as scripts, with an overview that fits on one screen, add --out=DIR.")
 }
 
+// onePlan heads every outline. Each plan has its own token, revision or survivor, and a step cannot see which plan
+// the other machines follow.
+const onePlan = "All machines need this one plan. Plans that are written on each machine can end in separate clusters."
+
 // formatOutline returns shell comments that state what will be lost and summarise each step in one line. No
 // line may look like a step heading, because scripts split a plan at those headings.
 func formatOutline(lost string, steps []display.Step, notes []string) string {
-	lines := []string{"Outline", "  Lost: " + lost}
+	lines := []string{onePlan, "Outline", "  Lost: " + lost}
 	for i, s := range steps {
 		lines = append(lines, fmt.Sprintf("  Step %d, %s", i+1, s.Outline))
 		for j, part := range s.Parts {

@@ -57,6 +57,7 @@ var resultDrills = []Drill{{
 		m1 := s.Machine(1)
 		m1.Run("etcd-monitor ctl snapshot save b.db")
 		plan := m1.Run("etcd-monitor ctl snapshot restore b.db")
+		s.RequireOutput(plan, "All machines need this one plan")
 		for _, m := range s.Machines()[:2] {
 			m.Run(stepWith(s, plan, "machine of "+m.Name()), stepWith(s, plan, "every member above"), stepWith(s, plan, "with restored data"))
 		}
