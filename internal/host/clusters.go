@@ -134,11 +134,8 @@ func (h *Host) Running(member *Member) *Host {
 // cluster.
 func (h *Host) Claim(v *cluster.Verdict) {
 	missed := func(m *Member) bool {
-		own := URLStrings(m.Settings.URLs("initial-advertise-peer-urls"))
-		return m.Process == nil && len(own) > 0 && slices.ContainsFunc(v.List, func(listed cluster.ListedMember) bool {
-			live := v.Member(listed.ID)
-			return listed.Name == m.Name() && slices.Contains(listed.PeerURLs, own[0]) && live != nil && !cluster.IsTrue(live.Up)
-		})
+		id := Identify(h, m, v)
+		return m.Process == nil && id.Corroborated && !cluster.IsTrue(id.Live.Up)
 	}
 
 	for _, m := range h.Others {

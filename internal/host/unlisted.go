@@ -13,8 +13,7 @@ import (
 // Host, because that would add its result type to the public API.
 func UnlistedPeers(h *Host, list []cluster.ListedMember) (peers []cluster.UnlistedPeer) {
 	for _, m := range h.Members {
-		listed := slices.ContainsFunc(list, func(l cluster.ListedMember) bool { return l.Name == m.Name() })
-		if !listed || m.Foreign || !m.Quotable() {
+		if m.namesakeIn(list).ID == 0 || m.Foreign || !m.Quotable() {
 			continue
 		}
 

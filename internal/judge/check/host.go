@@ -6,7 +6,6 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
-	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
 // ThisHost groups the problems that are visible only on a member's host. The detectors in host_*.go can also
@@ -207,22 +206,4 @@ func startPeers(s *Situation, f Finding) []display.Step {
 		return []display.Step{others, busy, repair}
 	}
 	return []display.Step{busy, others, repair}
-}
-
-// onThisHost returns the member on this host with the given label, or nil if there is none.
-func (s *Situation) onThisHost(label string) *host.Member {
-	if s.Host == nil {
-		return nil
-	}
-
-	live := s.member(label)
-	for _, m := range s.Host.Members {
-		// After a rename, the member list keeps the old name until the member has run with the new name.
-		stored, known := m.Data.Stored.Get()
-		hasItsData := known && live != nil && stored.ID == live.ID && !isUp(live)
-		if (m.Name() == label || hasItsData) && !m.Foreign {
-			return m
-		}
-	}
-	return nil
 }

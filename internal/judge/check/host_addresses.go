@@ -63,9 +63,8 @@ func (in *inspection) checkProxy() {
 // --initial-cluster lists others. This happens when installing a distribution's package starts etcd before it
 // is configured.
 func (in *inspection) checkStoredCluster() bool {
-	_, members := in.memberList()
 	others, _ := in.initialPeers()
-	if len(members) != 1 || len(others) == 0 || in.Forced != nil {
+	if len(in.identity.List) != 1 || len(others) == 0 || in.Forced != nil {
 		return true
 	}
 	in.addFlaw(InitialClusterIgnored, noOutage, nil,
@@ -170,7 +169,7 @@ func (in *inspection) checkAdvertised() {
 // checkStaleClientURL detects a working member that still advertises a former address of its host. NAT
 // may forward such an address to this host, so it is reported only if our own connection to it failed too.
 func (in *inspection) checkStaleClientURL(failed []cluster.EndpointFailure) {
-	works := in.live != nil && cluster.IsTrue(in.live.Confirmed)
+	works := in.identity.Live != nil && cluster.IsTrue(in.identity.Live.Confirmed)
 	reported := in.hasMoved() || len(in.absentAddresses(host.ListenFlags...)) > 0
 	if !works || reported {
 		return

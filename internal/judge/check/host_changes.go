@@ -57,7 +57,7 @@ func (in *inspection) checkChanges() {
 
 // ignoresAfterFirstStart reports whether a flag only serves to form or join a cluster, which the member has done.
 func (in *inspection) ignoresAfterFirstStart(flag string) bool {
-	hasData := in.Data.HasLog || isUp(in.live)
+	hasData := in.Data.HasLog || isUp(in.identity.Live)
 	return hasData && (strings.HasPrefix(flag, initialClusterFlag) || strings.HasPrefix(flag, "discovery"))
 }
 

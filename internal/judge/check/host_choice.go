@@ -32,7 +32,7 @@ func mayBeHiddenResponder(here *host.Host, m *host.Member, e *Evidence) bool {
 		knownToSystemd := m.Site.Unit != "" && m.State != ""
 		return in.isRunning() && m.AtUsualPort() || m.Settings.Partial && !knownToSystemd
 	}
-	return in.isListed() && in.isRunning()
+	return in.identity.Corroborated && in.isRunning()
 }
 
 func chooseCluster(s *Situation, f Finding) []display.Step {

@@ -2,7 +2,6 @@ package check
 
 import (
 	"cmp"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -11,7 +10,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-func (in *inspection) checkData(v *cluster.Verdict) {
+func (in *inspection) checkData() {
 	d, setting := &in.Data, in.Settings.Get("data-dir")
 	disk, known := d.Disk.Get()
 	walDisk, separateWAL := d.WALDisk.Get()
@@ -75,7 +74,7 @@ func (in *inspection) checkData(v *cluster.Verdict) {
 
 	in.checkInstalledVersion()
 	if stored, known := d.Stored.Get(); known && !in.isRunning() {
-		in.checkStored(stored, v)
+		in.checkStored(stored)
 	}
 }
 
@@ -132,30 +131,26 @@ func (in *inspection) checkFileSystem(disk host.Disk, dir string) {
 
 // checkInstalledVersion detects a binary that is too old for the data of the running member.
 func (in *inspection) checkInstalledVersion() {
-	if in.Process == nil || in.live == nil || in.live.Status == nil || !in.changesMinorVersion() {
+	if in.Process == nil || in.identity.Live == nil || in.identity.Live.Status == nil || !in.changesMinorVersion() {
 		return
 	}
 
 	binary, knownBinary := cluster.ParseRelease(in.Minor() + ".0")
-	data, knownData := cluster.ParseRelease(in.live.Status.StorageVersion)
+	data, knownData := cluster.ParseRelease(in.identity.Live.Status.StorageVersion)
 	if knownBinary && knownData && binary.Compare(data.Minor()) < 0 {
 		in.addFlaw(EtcdOlderThanData, preventsStart, nil, "its data has the format of etcd %d.%d, but %s now starts etcd %s",
 			data[0], data[1], in.Definition, in.Version)
 	}
 }
 
-func (in *inspection) checkStored(stored host.Stored, v *cluster.Verdict) {
+func (in *inspection) checkStored(stored host.Stored) {
 	dir := in.Data.OnHost
 	binary, knownBinary := cluster.ParseRelease(in.Minor() + ".0")
 	data, knownData := cluster.ParseRelease(stored.Version)
-
-	// A member without a quorum may return a stale member list from before this member was added.
-	current := cluster.IsFalse(v.MembershipStale) && slices.Contains(v.ClusterIDs, stored.ClusterID)
-	dropped := current && len(in.listedMembers) > 0 && stored.ID != 0 && cluster.FindMember(in.listedMembers, stored.ID).PeerURLs == nil
 	onlyDatabaseLost := stored.Replay != nil && stored.Replay.DropsDatabase && len(stored.Replay.Snapshots) == 0
 
 	switch {
-	case stored.Removed, dropped:
+	case in.identity.Standing == host.Removed, in.identity.Standing == host.AddedAgain:
 		in.addFlaw(MemberRemoved, preventsStart, nil, "the data in %s belongs to member %v, which was removed from the cluster", dir, stored.ID)
 	case stored.DatabaseDamage != "":
 		in.addFlaw(CorruptDatabase, preventsStart, nil, "%s/member/snap/db is damaged: %s", dir, stored.DatabaseDamage)

@@ -7,7 +7,6 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
 // matchMemberList returns the steps for a new member whose --initial-cluster differs from the member list.
@@ -51,15 +50,12 @@ func initialClusterFor(list []cluster.ListedMember, own cluster.ID, ownName stri
 
 // nameUnstarted adds the member's name to the findings that know only its ID, because it has not joined yet.
 func (in *inspection) nameUnstarted(findings []Finding, v *cluster.Verdict) {
-	own := host.URLStrings(in.Settings.URLs(advertisePeerURLsFlag))
-	at := slices.IndexFunc(v.List, func(listed cluster.ListedMember) bool {
-		return listed.Name == "" && len(own) > 0 && slices.Contains(listed.PeerURLs, own[0])
-	})
-	if at < 0 || !in.SettingsKnown() {
+	entry := in.identity.Entry
+	if entry.ID == 0 || entry.Started() || !in.SettingsKnown() {
 		return
 	}
 
-	label := v.LabelOf(v.List[at].ID)
+	label := v.LabelOf(entry.ID)
 	for i, f := range findings {
 		if f.Member == label && strings.HasPrefix(f.Text, "Member "+label) {
 			findings[i].Text = replaceWord(f.Text, label, in.Name()+" (ID "+label+")")

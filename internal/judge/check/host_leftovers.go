@@ -48,7 +48,7 @@ func (in *inspection) describeForceFlag() (cluster.Severity, string) {
 		setting = in.Forced.String()
 	}
 
-	alone := in.live != nil && len(in.listedMembers) == 1 || len(in.Data.Stored.Or(host.Stored{}).Members) == 1
+	alone := in.identity.Live != nil && len(in.identity.List) == 1 || len(in.Data.Stored.Or(host.Stored{}).Members) == 1
 	switch {
 	case in.Forced.Keeper == host.KeeperUnknown:
 		return cluster.SeverityUnknown, " was started with " + setting + ", which removes all other members. " +

@@ -16,39 +16,13 @@ const advertisePeerURLsFlag, listenPeerURLsFlag = "initial-advertise-peer-urls",
 // detailNotListening is the Detail of a PeerURLChanged finding if the peers already cannot reach the running process.
 const detailNotListening = "not listening"
 
-// memberList returns the member's ID and the member list, from the live cluster if possible and otherwise
-// from the data directory.
-func (in *inspection) memberList() (own cluster.ID, members []cluster.ListedMember) {
-	if in.live != nil {
-		return in.live.ID, in.listedMembers
-	}
-	stored := in.Data.Stored.Or(host.Stored{})
-	return stored.ID, stored.Members
-}
-
-// memberListEntry returns the member's entry in the member list. The entry has no URLs if it is unknown.
-func (in *inspection) memberListEntry() cluster.ListedMember {
-	own, members := in.memberList()
-	return cluster.FindMember(members, own)
-}
-
-// chosenPeerURLs returns the setting of the advertised peer URLs. set is false if their choice is left to etcd.
-func (in *inspection) chosenPeerURLs() (_ host.Setting, set bool) {
-	own, set := in.Settings.Lookup(advertisePeerURLsFlag)
-	return own, set && !host.MayReplaceDefaultURL(in.Settings, advertisePeerURLsFlag)
-}
-
-// hasMoved reports whether the member has data and its configured peer URLs differ from those in the member list.
-func (in *inspection) hasMoved() bool {
-	own, set := in.chosenPeerURLs()
-	listed := slices.Sorted(slices.Values(in.memberListEntry().PeerURLs))
-	return in.Data.HasLog && set && !own.Value.Unknown() && len(listed) > 0 && !slices.Equal(listed, host.URLStrings(in.Settings.URLs(own.Name)))
-}
+func (in *inspection) hasMoved() bool { return in.identity.Standing == host.Moved }
 
 // checkStoredPeerURLs compares the configured peer URLs with the member list, which is all that peers use to connect.
 func (in *inspection) checkStoredPeerURLs() {
-	listed, moved := in.memberListEntry(), in.hasMoved()
-	own, set := in.chosenPeerURLs()
+	listed, moved := in.identity.Entry, in.hasMoved()
+	own := in.Settings.Get(advertisePeerURLsFlag)
+	set := len(host.ChosenPeerURLs(in.Settings)) > 0 || own.Value.Unknown()
 	_, listens := in.Settings.Lookup(listenPeerURLsFlag)
 	if len(listed.PeerURLs) == 0 || (!moved && (set || !listens)) { // checkAdvertised covers a URL that is both configured and listed.
 		return
@@ -78,7 +52,7 @@ func (in *inspection) checkStoredPeerURLs() {
 		does = breaksPeersAtRestart
 	}
 	mend := singleStep("New settings do not change the member list. If the change is a mistake, revert it. If it is intended, update the list:", update)
-	if in.live == nil {
+	if in.identity.Live == nil {
 		mend = singleStep("The member list can only be changed with a quorum. If the other members have a quorum, "+
 			"run this command on one of their hosts. Otherwise, make each member listen on its listed peer URL again, and restart it. "+
 			"If the old addresses are gone, see "+RunbookURL("tasks#all-members-have-new-addresses")+". Then move one member at a time:", update)
@@ -95,7 +69,7 @@ func (in *inspection) finishMove() (steps []display.Step) {
 		return nil
 	}
 
-	for _, text := range in.memberListEntry().PeerURLs {
+	for _, text := range in.identity.Entry.PeerURLs {
 		u, _ := host.ParseURL(text) // An invalid URL has no socket.
 		if old, ok := u.Socket(); ok && in.lacksAddress(old.Addr()) {
 			change := replaceHost(old.Addr(), advertised[0].Host)
@@ -139,19 +113,11 @@ func (in *inspection) peerURLFigures(logged Finding) (figures []string) {
 		return nil
 	}
 
-	own, members := in.memberList()
 	named := memberID.FindAllString(logged.Figures[0], -1)
-	for _, m := range members {
-		if m.ID != own && len(m.PeerURLs) > 0 && slices.Contains(named, m.ID.String()) {
+	for _, m := range in.identity.List {
+		if m.ID != in.identity.Entry.ID && len(m.PeerURLs) > 0 && slices.Contains(named, m.ID.String()) {
 			figures = append(figures, fmt.Sprintf("Member %v has the peer URL %s.", m.ID, cluster.SafeEndpoint(m.PeerURLs[0])))
 		}
 	}
 	return figures
-}
-
-// isListed reports whether the member's name or ID, and its peer URL, are in the member list. This identifies a
-// member that was assumed to belong to another cluster.
-func (in *inspection) isListed() bool {
-	own := host.URLStrings(in.InUse().URLs("initial-advertise-peer-urls"))
-	return in.live != nil && len(own) > 0 && slices.Contains(cluster.FindMember(in.listedMembers, in.live.ID).PeerURLs, own[0])
 }

@@ -129,12 +129,12 @@ func (in *inspection) editAndRestart(edit string, update []string) []display.Ste
 
 // updateMemberList returns the command that applies a URL change to the member list, or nil if no update is needed.
 func (in *inspection) updateMemberList(change urlChange) []string {
-	listed := in.memberListEntry()
+	listed := in.identity.Entry
 	urls, changed := change.apply(strings.Join(listed.PeerURLs, ","), "")
 
 	// If the member is running elsewhere, this host may have a clone of its disk, which must not take its
 	// place. If the member has moved, the PeerURLChanged finding already suggests the command.
-	runsElsewhere := in.Process == nil && isUp(in.live)
+	runsElsewhere := in.Process == nil && isUp(in.identity.Live)
 	if !changed || runsElsewhere || in.hasMoved() {
 		return nil
 	}
@@ -146,7 +146,7 @@ func (in *inspection) updateMemberList(change urlChange) []string {
 }
 
 func (in *inspection) updateCommand(urls string) string {
-	return "etcd-monitor ctl --local member update " + in.memberListEntry().ID.String() + " --peer-urls=" + display.ShellQuote(urls)
+	return "etcd-monitor ctl --local member update " + in.identity.Entry.ID.String() + " --peer-urls=" + display.ShellQuote(urls)
 }
 
 // certificatesToReissue returns a sentence for each certificate that does not cover a new advertised address,
@@ -187,7 +187,7 @@ func (in *inspection) replaceAbsentAddress(absent netip.Addr) []display.Step {
 		steps = append(steps, display.Do("Also replace the old address in any probes and annotations of the pod."))
 	}
 
-	if _, members := in.memberList(); len(members) > 1 && in.live == nil && in.updateMemberList(change) != nil {
+	if len(in.identity.List) > 1 && in.identity.Live == nil && in.updateMemberList(change) != nil {
 		steps = append(steps, display.Do("If the other members have moved too, see "+RunbookURL("tasks#all-members-have-new-addresses")))
 	}
 	return steps
@@ -261,7 +261,7 @@ func (s *Situation) correctURLs(f Finding) []display.Step {
 	if !m.SettingsKnown() || m.OwnNetwork || m.Generated {
 		return nil
 	}
-	in := &inspection{Member: m, localHost: s.Host, live: s.member(f.Member), listedMembers: s.Verdict.List}
+	in := identify(s.Host, m, &s.Evidence)
 
 	switch {
 	case f.ID == ClientURLLocal:

@@ -68,8 +68,8 @@ func (in *inspection) isProvenByProcess(s host.Setting) bool {
 // changesMinorVersion reports whether another minor version has been installed since the process started.
 func (in *inspection) changesMinorVersion() bool {
 	running := in.Process.Version
-	if running == "" && in.live != nil && in.live.Status != nil {
-		running = in.live.Status.Version
+	if running == "" && in.identity.Live != nil && in.identity.Live.Status != nil {
+		running = in.identity.Live.Status.Version
 	}
 	return running != "" && in.Version != "" && !strings.HasPrefix(running+".", in.Minor()+".")
 }

@@ -28,12 +28,11 @@ const (
 type inspection struct {
 	*host.Member
 
-	localHost     *host.Host
-	now           time.Time
-	live          *cluster.Member // nil if the member is not in the member list
-	listedMembers []cluster.ListedMember
-	flaws         []flaw
-	shortages     []flaw // of disk space while the member runs, which unlike its other flaws decide the health
+	identity  host.Identity
+	localHost *host.Host
+	now       time.Time
+	flaws     []flaw
+	shortages []flaw // of disk space while the member runs, which unlike its other flaws decide the health
 }
 
 type flaw struct {
@@ -50,23 +49,21 @@ func (in *inspection) addFlaw(id ID, does effect, mend []display.Step, format st
 	in.flaws = append(in.flaws, flaw{id: id, effect: does, clause: fmt.Sprintf(format, args...), fixSteps: mend})
 }
 
+// identify returns an inspection that knows which listed member m is, and has not looked for flaws.
+func identify(here *host.Host, m *host.Member, e *Evidence) *inspection {
+	return &inspection{Member: m, identity: host.Identify(here, m, &e.Verdict), localHost: here, now: e.Now}
+}
+
 // inspect checks a member for flaws, in the order in which etcd would encounter them.
 func inspect(here *host.Host, m *host.Member, e *Evidence) *inspection {
-	in := &inspection{Member: m, localHost: here, now: e.Now, listedMembers: e.Verdict.List}
-	stored, read := m.Data.Stored.Get()
-	for _, listed := range e.Verdict.List {
-		if listed.Name == m.InUse().Value("name") && listed.Name != "" || read && listed.ID == stored.ID {
-			in.live = e.Verdict.Member(listed.ID)
-		}
-	}
-
+	in := identify(here, m, e)
 	in.checkDefinition()
 	if m.Quotable() && in.checkSettings() {
 		in.checkFiles()
 		in.checkWALDir()
 		in.checkAddresses()
 		in.checkStaleClientURL(e.Verdict.Failed)
-		in.checkData(&e.Verdict)
+		in.checkData()
 		in.checkChanges()
 	}
 	return in
@@ -76,7 +73,7 @@ func inspect(here *host.Host, m *host.Member, e *Evidence) *inspection {
 // hidden from us.
 func (in *inspection) isRunning() bool {
 	socket, _ := in.endpoint().Socket()
-	return in.Process != nil || isUp(in.live) && in.localHost.MemberAt(socket) == nil
+	return in.Process != nil || isUp(in.identity.Live) && in.localHost.MemberAt(socket) == nil
 }
 
 func (in *inspection) endpoint() host.URL {
@@ -120,12 +117,12 @@ func (h Health) OnHost(here *host.Host, e *Evidence, logged []Finding, voters cl
 	}
 	for _, m := range here.Others {
 		in := inspect(here, m, e)
-		if in.isListed() {
+		if in.identity.Corroborated {
 			last = append(last, in.leftovers()...)
 		}
 
 		// Skip a container that is really the listed member, reached through a published port.
-		if m.Process == nil || !m.OwnNetwork || in.live == nil {
+		if m.Process == nil || !m.OwnNetwork || in.identity.Live == nil {
 			last = append(last, otherMemberFinding(here, m, e.Now))
 		}
 	}
@@ -164,8 +161,8 @@ func (h Health) OnHost(here *host.Host, e *Evidence, logged []Finding, voters cl
 // clusterSize returns the number of members in the cluster, including this one. logged is the size according
 // to the logs.
 func (in *inspection) clusterSize(logged cluster.Opt[int]) int {
-	if in.live != nil {
-		return len(in.listedMembers)
+	if in.identity.Live != nil {
+		return len(in.identity.List)
 	}
 	others, _ := in.initialPeers()
 	return cmp.Or(in.Voters(), logged).Or(len(others) + 1)
@@ -245,8 +242,8 @@ func (in *inspection) whyCannotQuery(e *Evidence) *Finding {
 }
 
 func (in *inspection) label() string {
-	if in.live != nil {
-		return in.live.Label
+	if in.identity.Live != nil {
+		return in.identity.Live.Label
 	}
 	return in.Name()
 }
@@ -254,8 +251,8 @@ func (in *inspection) label() string {
 // findings converts the flaws to findings, and separates those that certainly prevent the member from working
 // now from the rest.
 func (in *inspection) findings(e *Evidence, size int) (certain, rest []Finding) {
-	stopped, answers := !in.isRunning(), isUp(in.live)
-	cutOff := answers && len(in.listedMembers) > 1 && cluster.IsFalse(in.live.Confirmed)
+	stopped, answers := !in.isRunning(), isUp(in.identity.Live)
+	cutOff := answers && len(in.identity.List) > 1 && cluster.IsFalse(in.identity.Live.Confirmed)
 
 	// Note whether every request timed out. A locked database causes timeouts, whereas a bad certificate
 	// causes handshake errors.
@@ -317,7 +314,7 @@ func (in *inspection) stoppedFinding(e *Evidence) Finding {
 	f := Finding{ID: MemberStopped, Severity: cluster.Critical, Source: Host, Member: in.label()}
 	f.Text = "Member " + in.label() + " is not running."
 	f.site = in.Site
-	if in.live != nil && cluster.IsTrue(e.Verdict.HasQuorum) {
+	if in.identity.Live != nil && cluster.IsTrue(e.Verdict.HasQuorum) {
 		f.Severity = cluster.Warning
 	}
 	if in.State != "" {

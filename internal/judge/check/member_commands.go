@@ -49,30 +49,3 @@ func (s *Situation) nameAndPeerURLs(label string) (name, peerURLs string) {
 	peerURLs = cmp.Or(peerURLs, strings.Join(listed.PeerURLs, ","), s.Logs.loggedMember(label).PeerURLs, "URL")
 	return display.ShellQuote(name), display.ShellQuote(peerURLs)
 }
-
-// memberListEntry returns a member's entry in the member list, or the zero value. It does not match by name, because
-// a log's label may be a host or file name, and the configured name may have changed since the member last
-// ran.
-func (s *Situation) memberListEntry(label string) cluster.ListedMember {
-	if live := s.member(label); live != nil {
-		return cluster.FindMember(s.Verdict.List, live.ID)
-	}
-
-	m := s.onThisHost(label)
-	if m == nil {
-		return cluster.ListedMember{}
-	}
-	if stored, known := m.Data.Stored.Get(); known && len(s.Verdict.List) == 0 {
-		return cluster.FindMember(stored.Members, stored.ID)
-	}
-
-	// Skip listed members that are responding: this member's settings may have been copied from one of them.
-	for _, url := range host.URLStrings(m.Settings.URLs(advertisePeerURLsFlag)) {
-		for _, listed := range s.Verdict.List {
-			if slices.Contains(listed.PeerURLs, url) && !isUp(s.Verdict.Member(listed.ID)) {
-				return listed
-			}
-		}
-	}
-	return cluster.ListedMember{}
-}
