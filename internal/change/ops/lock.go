@@ -56,6 +56,11 @@ func (h Holder) String() string {
 	return fmt.Sprintf("%s (%s on %s, since %s)", h.Operation, h.By, h.Host, h.Since.Format(time.RFC3339))
 }
 
+// awaitsOperator reports whether the operation has a step that ends only when the operator has started a member.
+func (h Holder) awaitsOperator() bool {
+	return h.Operation == AddToCluster{}.Name() || h.Operation == Replace{}.Name()
+}
+
 // Locked is the error returned if another operation holds the cluster lock.
 type Locked struct {
 	Holder Holder
@@ -65,8 +70,11 @@ type Locked struct {
 
 // Error implements error.
 func (l Locked) Error() string {
-	return "another operation holds the cluster lock: " +
-		l.Holder.String() + "; if it has crashed, release the lock with " + cmp.Or(l.unlock, new(Facts).quotedCommand("unlock"))
+	text := "another operation holds the cluster lock: " + l.Holder.String()
+	if l.Holder.awaitsOperator() {
+		text += "; it may be waiting for the new member: start that member, or interrupt the operation, which releases the lock"
+	}
+	return text + "; if it has crashed, release the lock with " + cmp.Or(l.unlock, new(Facts).quotedCommand("unlock"))
 }
 
 var errNeedsRoot = errors.New("permission denied: operations need an etcd user with the root role: " +
