@@ -40,11 +40,30 @@ type Identity struct {
 	Corroborated bool
 	// Original is the running member of which this one is a Copy.
 	Original cluster.ListedMember
+	// Clashes is true if another listed member has this one's name or peer URL, so that it cannot join with them.
+	Clashes bool
 }
+
+// MustJoin reports whether the member can only serve the cluster by joining it without data.
+func (id Identity) MustJoin() bool {
+	return slices.Contains([]Standing{Removed, AddedAgain, NeverJoined, Copy}, id.Standing)
+}
+
+// AwaitsStart reports whether the member was added, and has yet to take that place.
+func (id Identity) AwaitsStart() bool { return id.MustJoin() && isUnstarted(id.Entry) }
 
 // Identify finds a member of this host in the member list. It is not a method of Host, because that would add its
 // result type to the public API.
 func Identify(h *Host, m *Member, v *cluster.Verdict) Identity {
+	id := h.place(m, v)
+	id.Clashes = slices.ContainsFunc(v.List, func(l cluster.ListedMember) bool {
+		return l.ID != id.Entry.ID && (m.hasNameOf(l) || m.hasPeerURLOf(l))
+	})
+	return id
+}
+
+// place weighs the evidence in this order: the IDs in the data, the peer URL, the name.
+func (h *Host) place(m *Member, v *cluster.Verdict) Identity {
 	stored := m.Data.Stored.Or(Stored{})
 	ofData := cluster.FindMember(v.List, stored.ID)
 	vacancy := m.vacancyIn(v)

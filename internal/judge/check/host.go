@@ -6,6 +6,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
 // ThisHost groups the problems that are visible only on a member's host. The detectors in host_*.go can also
@@ -21,6 +22,7 @@ const (
 	NoAcceptedCertificate ID = "no_accepted_certificate"
 	OtherMemberHere       ID = "other_member_here"
 	ClusterNotChosen      ID = "cluster_not_chosen"
+	WrongIdentity         ID = "wrong_identity"
 
 	DefinitionInvalid   ID = "definition_invalid"
 	SecondManifest      ID = "second_manifest"
@@ -72,6 +74,11 @@ var thisHost = subject{name: ThisHost, checks: slices.Concat([]Check{
 		ID: ClusterNotChosen, Meaning: "No endpoint was specified, and the cluster that was found may be the wrong one, " +
 			"because another is not running.",
 		Needs: onHostOnly, Traits: DecidesHealth, Runbook: "diagnose#cluster-selection", Steps: chooseCluster,
+	},
+	{
+		ID: WrongIdentity, Meaning: "A stopped member would start as another one: it is a copy of a running member, " +
+			"or was added and has the data of another cluster.",
+		Needs: onHostOnly, Traits: Cause, Runbook: "EtcdMemberDown#add-a-removed-member-again", Steps: joinAsNewMember,
 	},
 	{
 		ID: CertificateUnusable, Meaning: "A member's certificate is outside its validity period, does not cover the member's address, " +
@@ -160,9 +167,16 @@ func startAgain(s *Situation, f Finding) []display.Step {
 	needsNewData := slices.ContainsFunc(s.findings, func(cause Finding) bool {
 		return (cause.ID == MemberRemoved || cause.ID == ForcedStartRefused) && cause.Member == f.Member && !cause.hasEnded()
 	})
+
+	// A member that was not added may have a better reason not to start, such as a mistake in its peer URL.
+	in := s.inspectionOf(f.Member)
+	mustJoin := s.joinsByHand(in) && (in.identity.AwaitsStart() || in.identity.Standing == host.NeverJoined && f.ExplainedBy == "")
+
 	switch {
 	case s.hasLostData(f.Member), needsNewData:
 		return nil // The steps that replace the member's data already end by starting it.
+	case mustJoin:
+		return joinAsNewMember(s, f)
 	case f.ExplainedBy != "":
 		return []display.Step{site.Do("Then start "+f.Member+":", platform.AfterEdit(platform.Site.Resume))}
 	case f.Detail == detailBySignal:

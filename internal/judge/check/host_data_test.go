@@ -98,7 +98,7 @@ var dataCases = hostCases{
 	},
 	check.MemberRemoved: {
 		{name: "by its data", given: stored(func(d *host.Stored) { d.Removed = true }), finds: critical, says: "was removed"},
-		{name: "by the member list", given: answers(StrayEndpoint, Healthy, Healthy), finds: critical},
+		{name: "by the member list", given: removed, finds: critical, says: "member add m1"},
 		{
 			name:  "the list is of another cluster",
 			given: all(answers(StrayEndpoint, Healthy, Healthy), stored(func(d *host.Stored) { d.ClusterID = 0xc2 })),

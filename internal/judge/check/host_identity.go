@@ -1,9 +1,27 @@
 package check
 
 import (
+	"fmt"
+	"slices"
+	"strings"
+
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
+
+// identify returns an inspection that knows which listed member m is, and has not looked for flaws.
+func identify(here *host.Host, m *host.Member, e *Evidence) *inspection {
+	in := &inspection{Member: m, identity: host.Identify(here, m, &e.Verdict), ownLabel: m.Name(), localHost: here, now: e.Now}
+	switch {
+	case in.identity.Live != nil:
+		in.ownLabel = in.identity.Live.Label
+	case in.identity.Clashes && isUp(e.member(m.Name())): // Its faults must not count against the member that has its name.
+		in.ownLabel += "-local"
+	}
+	return in
+}
+
+func (in *inspection) label() string { return in.ownLabel }
 
 // inspectionOf returns the member on this host that has the given label, or nil if there is none.
 func (s *Situation) inspectionOf(label string) *inspection {
@@ -39,4 +57,34 @@ func (s *Situation) memberListEntry(label string) cluster.ListedMember {
 		return in.identity.Entry
 	}
 	return cluster.ListedMember{}
+}
+
+// joinsFromHere reports whether a stopped member on this host has yet to join, under the given entry or, for 0, under
+// none. Its own steps then say how, and other findings must not advise removing the entry or adding it twice.
+func (s *Situation) joinsFromHere(entry cluster.ID) bool {
+	return s.Host != nil && slices.ContainsFunc(s.Host.Members, func(m *host.Member) bool {
+		in := identify(s.Host, m, &s.Evidence)
+		return s.joinsByHand(in) && in.identity.MustJoin() && in.identity.Entry.ID == entry
+	})
+}
+
+// wrongIdentity returns the finding for a stopped member that etcd would start as another member.
+func (in *inspection) wrongIdentity(e *Evidence) (_ Finding, found bool) {
+	stored, original := in.Data.Stored.Or(host.Stored{}), in.identity.Original
+	f := Finding{ID: WrongIdentity, Severity: cluster.Warning, Source: Host, Member: in.label()}
+	f.latentFailure = true
+
+	switch {
+	case in.identity.Standing == host.Copy:
+		copied := "the name"
+		if stored.ID == original.ID {
+			copied = "a copy of the data"
+		}
+		f.Text = fmt.Sprintf("Member %s must not be started: it has %s of member %s, which is running at %s.",
+			in.label(), copied, e.Verdict.LabelOf(original.ID), cluster.SafeEndpoint(strings.Join(original.PeerURLs, ",")))
+	case in.identity.Standing == host.AddedAgain && !stored.Removed && !slices.Contains(e.Verdict.ClusterIDs, stored.ClusterID):
+		f.Text = fmt.Sprintf("Member %s was added, but cannot join: the data in %s belongs to another cluster, with the ID %v.",
+			in.label(), in.Data.OnHost, stored.ClusterID)
+	}
+	return f, f.Text != ""
 }

@@ -19,6 +19,7 @@ const (
 	advertiseClientURLsFlag = "advertise-client-urls"
 	listenClientURLsFlag    = "listen-client-urls"
 	initialClusterFlag      = "initial-cluster"
+	initialClusterStateFlag = "initial-cluster-state"
 
 	// addressPlaceholder is the placeholder for an address that the operator has to choose.
 	addressPlaceholder = "ADDRESS"

@@ -30,7 +30,7 @@ type hostCases map[check.ID][]hostCase
 
 func hostCasesOf(id check.ID) []hostCase {
 	return slices.Concat(verdictCases[id], settingCases[id], valueCases[id], fileCases[id], addressCases[id], dataCases[id],
-		leftoverCases[id])
+		leftoverCases[id], identityCases[id])
 }
 
 const (

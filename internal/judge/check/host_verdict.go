@@ -29,6 +29,7 @@ type inspection struct {
 	*host.Member
 
 	identity  host.Identity
+	ownLabel  string
 	localHost *host.Host
 	now       time.Time
 	flaws     []flaw
@@ -47,11 +48,6 @@ func (in *inspection) addFlaw(id ID, does effect, mend []display.Step, format st
 		does, format = mayPreventStart, "at its last start, "+format
 	}
 	in.flaws = append(in.flaws, flaw{id: id, effect: does, clause: fmt.Sprintf(format, args...), fixSteps: mend})
-}
-
-// identify returns an inspection that knows which listed member m is, and has not looked for flaws.
-func identify(here *host.Host, m *host.Member, e *Evidence) *inspection {
-	return &inspection{Member: m, identity: host.Identify(here, m, &e.Verdict), localHost: here, now: e.Now}
 }
 
 // inspect checks a member for flaws, in the order in which etcd would encounter them.
@@ -241,16 +237,13 @@ func (in *inspection) whyCannotQuery(e *Evidence) *Finding {
 	return nil
 }
 
-func (in *inspection) label() string {
-	if in.identity.Live != nil {
-		return in.identity.Live.Label
-	}
-	return in.Name()
-}
-
 // findings converts the flaws to findings, and separates those that certainly prevent the member from working
 // now from the rest.
 func (in *inspection) findings(e *Evidence, size int) (certain, rest []Finding) {
+	if f, found := in.wrongIdentity(e); found { // The steps for its flaws would help it to start.
+		return nil, []Finding{f}
+	}
+
 	stopped, answers := !in.isRunning(), isUp(in.identity.Live)
 	cutOff := answers && len(in.identity.List) > 1 && cluster.IsFalse(in.identity.Live.Confirmed)
 
@@ -314,7 +307,8 @@ func (in *inspection) stoppedFinding(e *Evidence) Finding {
 	f := Finding{ID: MemberStopped, Severity: cluster.Critical, Source: Host, Member: in.label()}
 	f.Text = "Member " + in.label() + " is not running."
 	f.site = in.Site
-	if in.identity.Live != nil && cluster.IsTrue(e.Verdict.HasQuorum) {
+	isOfThisCluster := in.identity.Live != nil || in.identity.MustJoin()
+	if isOfThisCluster && cluster.IsTrue(e.Verdict.HasQuorum) {
 		f.Severity = cluster.Warning
 	}
 	if in.State != "" {

@@ -8,6 +8,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
 // LostData groups the checks for members that cannot run with their existing data.
@@ -62,16 +63,11 @@ func readdMember(s *Situation, f Finding) []display.Step {
 		return diagnoseFirst("Keep its data. If the member list still has its ID, " + proxyForbiddenText)
 	}
 
-	step, platformReplaces := s.useSite().Replace()
-	if !platformReplaces {
-		step = display.Do("If it should be a member, stop it, move its data aside, and add it again. Otherwise, prevent it from starting:",
-			s.moveDataAside(f.Member, s.addCommand(f.Member))...)
-	}
-
+	steps := joinAsNewMember(s, f)
 	if f.Source == Log && !cluster.IsFalse(s.Verdict.MembershipStale) {
-		step.Text = "Continue only if its ID is not in the member list. Otherwise, " + proxyForbiddenText + " " + step.Text
+		steps[0].Text = "Continue only if its ID is not in the member list. Otherwise, " + proxyForbiddenText + " " + steps[0].Text
 	}
-	return []display.Step{step}
+	return steps
 }
 
 // recoverData returns the steps either to replace the member or to recover the whole cluster. The cluster
@@ -79,6 +75,10 @@ func readdMember(s *Situation, f Finding) []display.Step {
 func recoverData(s *Situation, f Finding) []display.Step {
 	if s.LogAlone {
 		return diagnoseFirst("Keep every member's data directory.")
+	}
+
+	if in := s.inspectionOf(f.Member); s.joinsByHand(in) && in.identity.AwaitsStart() { // It has been replaced since.
+		return joinAsNewMember(s, f)
 	}
 
 	lost := s.countWithoutData()
@@ -192,24 +192,30 @@ func (s *Situation) moveDataAside(label, add string) []string {
 	}
 
 	s.usedSite = true
-	checks := platform.RequireNoExternalWAL(m.Site)
-	if m.Process == nil { // Guard the script: a running etcd would mean the wrong host or a replaced member.
-		checks = append(checks, display.Require(platform.UnlockedCondition(m.Site.DataDir),
-			"etcd is running here. If this is the member to replace, stop it first."))
-	}
-
 	commands := platform.Script(slices.Concat(
-		checks,
-		[]string{platform.Call("require_room_to_move", m.Site.DataDir)},
-		m.Site.Stop(),
+		stopToMoveData(m),
 		[]string{add + " --dry-run"}, // The dry run fails unless the other members have a quorum.
 		platform.MoveAside(m.Site.DataDir),
 		[]string{add},
 	)...)
 
 	const meanwhile = `# When that says "waiting for you", give etcd the settings that it has printed, and in another terminal:`
-	start := slices.Concat(m.Site.Reload(), m.Site.Start())
-	return append(commands, meanwhile, display.SkipIfLastFailed(platform.Script(start...)[0]))
+	return append(commands, meanwhile, startAfterScript(m.Site))
+}
+
+// stopToMoveData returns script lines that stop a member if its data can be moved aside, and if the guards pass.
+func stopToMoveData(m *host.Member, guards ...string) []string {
+	checks := append(platform.RequireNoExternalWAL(m.Site), guards...)
+	if m.Process == nil { // Guard the script: a running etcd would mean the wrong host or a replaced member.
+		checks = append(checks, display.Require(platform.UnlockedCondition(m.Site.DataDir),
+			"etcd is running here. If this is the member to replace, stop it first."))
+	}
+	return slices.Concat(checks, []string{platform.Call("require_room_to_move", m.Site.DataDir)}, m.Site.Stop())
+}
+
+// startAfterScript returns a script that starts the member, unless the script before it has failed.
+func startAfterScript(site platform.Site) string {
+	return display.SkipIfLastFailed(platform.Script(slices.Concat(site.Reload(), site.Start())...)[0])
 }
 
 // hasLostData reports whether the member's data is unusable, so that restarting it would not help.

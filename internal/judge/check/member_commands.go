@@ -38,10 +38,7 @@ func (s *Situation) replaceCommand(label string) string {
 // placeholders for unknown values.
 func (s *Situation) nameAndPeerURLs(label string) (name, peerURLs string) {
 	if m := s.onThisHost(label); m != nil {
-		name = m.Settings.Value("name")
-		if !host.MayReplaceDefaultURL(m.Settings, advertisePeerURLsFlag) {
-			peerURLs = m.Settings.Value(advertisePeerURLsFlag)
-		}
+		name, peerURLs = m.Settings.Value("name"), strings.Join(host.ChosenPeerURLs(m.Settings), ",")
 	}
 
 	listed := s.memberListEntry(label)

@@ -221,7 +221,7 @@ func investigateMemberDown(s *Situation, f Finding) []display.Step {
 // learner or a voting member.
 func startOrRemove(s *Situation, f Finding) []display.Step {
 	m := s.member(f.Member)
-	if m == nil {
+	if m == nil || s.joinsFromHere(m.ID) {
 		return nil
 	}
 

@@ -192,6 +192,8 @@ func openPeerPort(s *Situation, f Finding) []display.Step {
 	case reason != cluster.ReasonRefused:
 		return singleStep(onHostPhrase(f.Member)+", check that the host has this address and that no firewall there or on the way is blocking the peer port:",
 			"ip -brief address", "nft list ruleset")
+	case m != nil && s.joinsFromHere(m.ID):
+		return nil
 	case m != nil && !m.Started:
 		return []display.Step{s.inspectMember(onHostPhrase(f.Member) + ", check whether etcd is running and whether --listen-peer-urls " +
 			"includes this address:")}

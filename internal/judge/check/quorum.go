@@ -380,6 +380,10 @@ func votersDown(v *cluster.Verdict) (labels []string) {
 }
 
 func addMemberOrDropEndpoint(s *Situation, _ Finding) []display.Step {
+	if s.joinsFromHere(0) {
+		return nil
+	}
+
 	return []display.Step{
 		s.inspectMember("If a member should be running at that endpoint, check on its host why it is not:"),
 		display.Do("Then add it to the cluster, as the runbook describes. " +

@@ -14,7 +14,7 @@ const systemctl = `#!/bin/bash
 unit=/etc/systemd/system/${!#}; unit=${unit%.service}.service
 [ -e $unit ] || exit 5
 case $1 in
-stop) while pkill -x -r R,S,D etcd; do sleep .1; done; flock /var/lib/etcd/member/snap/db true ;;
+stop) while pkill -x -r R,S,D etcd; do sleep .1; done; [ ! -e /var/lib/etcd/member/snap ] || flock /var/lib/etcd/member/snap/db true ;;
 restart) $0 stop ${!#}; $0 start ${!#} ;;
 start) env $(grep -s . /etc/etcd.env) setpriv --reuid=etcd --regid=etcd --clear-groups $(sed -n s/^ExecStart=//p $unit) &>/dev/null & ;;
 esac
