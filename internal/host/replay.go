@@ -69,7 +69,7 @@ func (r *Replay) String() string {
 
 // Commands returns a single script that stops the member, repairs its data and starts it again.
 func (r *Replay) Commands(site platform.Site) []string {
-	return platform.Script(ReplayLines(r, site, nil)...)
+	return platform.Script(append(ReplayLines(r, site, nil), site.Start()...)...)
 }
 
 // Repair returns a script that copies the data and then repairs it. No process may be using the data.
@@ -77,11 +77,14 @@ func (r *Replay) Repair(site platform.Site) []string {
 	return platform.Script(slices.Concat(r.requireDiskSpace(site), RepairLines(r, site))...)
 }
 
-// ReplayLines returns the script of [Replay.Commands] as separate lines, with the lines in guard inserted
+// UnchangedCondition is true, in a script with [ReplayLines], if the files are the ones for which the repair was planned.
+const UnchangedCondition = "is_unchanged"
+
+// ReplayLines returns the lines of [Replay.Commands] up to the member's start, with the lines in guard inserted
 // before the member is stopped. If the script is run a second time, it exits before stopping anything.
 func ReplayLines(r *Replay, site platform.Site, guard []string) []string {
 	unused := []string{platform.Call("require_unused", site.Data())}
-	return slices.Concat(r.requireUnchanged(site), r.requireDiskSpace(site), guard, site.Stop(), unused, RepairLines(r, site), site.Start())
+	return slices.Concat(r.requireUnchanged(site), r.requireDiskSpace(site), guard, site.Stop(), unused, RepairLines(r, site))
 }
 
 // RepairLines returns the lines of [Replay.Repair], for a [platform.Script] that has already checked the free
@@ -151,8 +154,8 @@ func (r *Replay) requireUnchanged(site platform.Site) []string {
 	log := display.ShellQuote(logDir(site) + r.LastLog)
 	tests = append(tests, fmt.Sprintf("head -c %d %s | sha256sum |", r.Hashed(), log), "  grep -q "+r.SHA256)
 	lines := []string{
-		display.Function("is_unchanged", tests...),
-		display.Require("is_unchanged", "These are not the files that were examined. Check the machine, or print new steps."),
+		display.Function(UnchangedCondition, tests...),
+		display.Require(UnchangedCondition, "These are not the files that were examined. Check the machine, or print new steps."),
 	}
 	return append(lines, platform.Backup{File: r.Backup, SHA256: r.BackupSHA256}.Require(site)...)
 }

@@ -22,6 +22,8 @@ type Step struct {
 	// Parts divides a platform's own procedure into numbered parts, each with its machine. Text and Commands still
 	// cover the whole step, for outputs that cannot show parts; see [Enumerate].
 	Parts []Step `json:"-"`
+	// Opening holds script lines that precede Commands in a block. JSON omits them, so that plain commands stay plain.
+	Opening []string `json:"-"`
 }
 
 // Enumerate returns the text of a step with parts: an introduction, followed by a numbered sentence for each part.
@@ -46,7 +48,7 @@ func Introduction(s Step) string {
 // after a numbered comment.
 func Body(number string, s Step) []string {
 	if len(s.Parts) == 0 {
-		return s.Commands
+		return slices.Concat(s.Opening, s.Commands)
 	}
 
 	var lines []string

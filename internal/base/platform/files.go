@@ -28,10 +28,36 @@ type Origin struct {
 	Path []string // the directories in which programs were found
 	// Env has the variables, as NAME=VALUE, with which a platform's remote tool finds its credentials.
 	Env []string
+	// Scripts has the names of all files of the plan, in order, so that one can refer to another; see [ScriptNames].
+	Scripts []string
 }
 
 // ScriptFile is a step, or a part of one, as a file for sh.
 type ScriptFile struct{ Name, Content string }
+
+// ScriptNames returns the names of the files that [Origin.ScriptFiles] returns.
+func ScriptNames(number string, step display.Step) (names []string) {
+	if len(step.Parts) == 0 {
+		return []string{scriptName(number, step)}
+	}
+
+	for i, part := range step.Parts {
+		names = append(names, scriptName(display.PartNumber(number, i), part))
+	}
+	return names
+}
+
+func scriptName(number string, step display.Step) string {
+	return number + "-" + fileNameFor(machineOf(step)) + ".sh"
+}
+
+// scriptAfter returns the name of the file that follows the given one, or "".
+func (o Origin) scriptAfter(name string) string {
+	if i := slices.Index(o.Scripts, name); i >= 0 && i+1 < len(o.Scripts) {
+		return o.Scripts[i+1]
+	}
+	return ""
+}
 
 // ScriptFiles returns one file for the step with the given number, or one for each of its parts.
 func (o Origin) ScriptFiles(number string, step display.Step) []ScriptFile {
@@ -55,9 +81,14 @@ func (o Origin) orderChecks(number string, parts []display.Step, i int) (before,
 		return o.Site.PlanID + "." + display.PartNumber(number, part) + "." + what
 	}
 
-	checksItself := strings.Contains(strings.Join(parts[i].Commands, "\n"), alreadyChanged)
-	if !checksItself {
-		before = append(before, "! "+Call("recorded", event(i, "done"))+" || insist 'This step has already succeeded on this machine.'")
+	calls := func(function string) bool { return strings.Contains(strings.Join(parts[i].Commands, "\n"), function) }
+
+	if !calls(alreadyDone) {
+		repeated := "This step has already succeeded on this machine, but cannot verify its result."
+		if next := o.scriptAfter(scriptName(display.PartNumber(number, i), parts[i])); next != "" {
+			repeated += " The next one is " + next + "."
+		}
+		before = append(before, "! "+Call("recorded", event(i, "done"))+" || "+Call("insist", repeated))
 	}
 
 	if i > 0 {
@@ -65,11 +96,13 @@ func (o Origin) orderChecks(number string, parts []display.Step, i int) (before,
 		check := Call("recorded", event(i-1, "done")) + " || " +
 			Call("insist", "Step "+display.PartNumber(number, i-1)+" has not succeeded on this machine.")
 
-		sharesMachine := previous == own || strings.HasPrefix(previous, "every ") || strings.HasPrefix(own, "the same ")
-		if !sharesMachine {
-			check = "! " + Call("recorded", event(i-1, "started")) + " || " + check
+		// An attempt at the previous part shows that this is its machine, unless the part can tell for itself.
+		switch sharesMachine := previous == own || strings.HasPrefix(previous, "every ") || strings.HasPrefix(own, "the same "); {
+		case sharesMachine:
+			before = append(before, check)
+		case !calls(requireMachine):
+			before = append(before, "! "+Call("recorded", event(i-1, "started"))+" || "+check)
 		}
-		before = append(before, check)
 	}
 
 	start := Call("record", event(i, "started")) + " || " +
@@ -78,7 +111,7 @@ func (o Origin) orderChecks(number string, parts []display.Step, i int) (before,
 }
 
 func (o Origin) scriptFile(number string, step display.Step, before, after []string) ScriptFile {
-	commands := Blocks(step.Commands)
+	name, commands := scriptName(number, step), Blocks(display.Body(number, step))
 	words := display.VisibleLines("Step " + number + ", " + step.Outline + "\n" + step.Text)
 	if machineOf(step) == oneMember {
 		words = append(words, "To pass on ETCDCTL_ENDPOINTS and other variables, use sudo -E.")
@@ -93,7 +126,11 @@ func (o Origin) scriptFile(number string, step display.Step, before, after []str
 			[]string{functions, portableCall("say", words...), Call("read_arguments", strings.Join(values, " ")) + ` "$@"`},
 			o.preparation(machineOf(step), block),
 			before,
-			[]string{`trap 'report_failure $?' EXIT`, "", block},
+			[]string{
+				Call("export", "PLAN_SCRIPTS="+strings.Join(o.Scripts, " ")),
+				Call("trap", `report_result $? "`+o.scriptAfter(name)+`"`, "EXIT"),
+				"", block,
+			},
 			after)
 	} else {
 		for _, instruction := range commands {
@@ -103,7 +140,7 @@ func (o Origin) scriptFile(number string, step display.Step, before, after []str
 	}
 
 	return ScriptFile{
-		Name:    number + "-" + fileNameFor(machineOf(step)) + ".sh",
+		Name:    name,
 		Content: header + "\n{ # The braces keep an incomplete copy of this file from running.\n" + strings.Join(lines, "\n") + "\n}\n",
 	}
 }

@@ -44,4 +44,7 @@ need_root() { [ "$(id -u)" = 0 ] || [ -w "$1" ] || refuse "This step needs root:
 record() { touch "$here/.$1.$(uname -n)"; }
 recorded() { [ -e "$here/.$1.$(uname -n)" ]; }
 insist() { [ -n "${CONFIRMED-}" ] || refuse "$1 To run this step anyway: $RUN_AGAIN --yes"; }
-report_failure() { [ "$1" = 0 ] || say "The step has failed in the directory $PWD. Do not continue until you know why."; }
+report_result() { # $2 is the next script, if there is one.
+  [ "$1" = 0 ] || say "The step has failed in the directory $PWD. Do not continue until you know why."
+  [ "$1" != 0 ] || [ -z "$2" ] || say "Next, on the machines that it names: $2"
+}

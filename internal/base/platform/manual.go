@@ -10,6 +10,8 @@ type ManualStep struct {
 	Kubeadm []string `json:"kubeadm,omitempty"`
 	Outline string   `json:"-"` // see [display.Step]
 
+	Opening []string `json:"-"` // see [display.Step]
+
 	commandsAt func(Site) []string // nil if the commands do not depend on the platform
 }
 
@@ -24,7 +26,7 @@ func Manual(outline, text string, commandsAt func(Site) []string) ManualStep {
 
 // At returns the step with the commands for a site.
 func (s ManualStep) At(site Site) display.Step {
-	step := display.Step{Outline: s.Outline, Text: s.Text, Commands: s.Commands}
+	step := display.Step{Outline: s.Outline, Text: s.Text, Commands: s.Commands, Opening: s.Opening}
 	if s.commandsAt != nil {
 		step.Commands = s.commandsAt(site)
 	}

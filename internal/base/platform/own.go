@@ -14,10 +14,10 @@ func NativeRestore(s Site, backup Backup, guard []string) (_ display.Step, ok bo
 	return s.expandProcedure(s.Name.platform().Restore, procedureInput{Backup: backup, guard: guard})
 }
 
-// NativeRecovery is like [Site.Recover], but also takes the database size in bytes. Each script block runs the
-// guard lines first.
-func NativeRecovery(s Site, size int64, guard []string) (_ display.Step, ok bool) {
-	return s.expandProcedure(s.Name.platform().Recover, procedureInput{Backup: Backup{Size: size}, guard: guard})
+// NativeRecovery is like [Site.Recover], but also takes the database size in bytes, and whose machines are whose.
+// Each script block runs the guard lines before it changes anything.
+func NativeRecovery(s Site, size int64, roles Roles, guard []string) (_ display.Step, ok bool) {
+	return s.expandProcedure(s.Name.platform().Recover, procedureInput{Backup: Backup{Size: size, MemberIDs: roles.IDs()}, roles: roles, guard: guard})
 }
 
 // RecoversRemotely reports whether the platform's own recovery changes all members from one machine.
@@ -40,8 +40,9 @@ func MovedDirectory(s Site) string {
 
 // procedureInput holds the plan-specific values for a platform's own procedure.
 type procedureInput struct {
-	Backup // For a quorum recovery, only Size is set: the minimum database size.
+	Backup // For a quorum recovery, it has no file, and Size is the minimum database size.
 
+	roles Roles // of a quorum recovery
 	guard []string
 }
 
@@ -89,28 +90,35 @@ func (s Site) expandPart(p part, in procedureInput) display.Step {
 // expandCommands expands a procedure's commands into script blocks, starting a new block after each written
 // instruction such as "On the others:".
 func (s Site) expandCommands(listed []string, in procedureInput) []string {
+	listed = slices.DeleteFunc(slices.Clone(listed), func(command string) bool {
+		checks, isOpening := s.expandOpening(command, in)
+		return isOpening && len(checks) == 0
+	})
 	if len(listed) == 1 && len(in.guard) == 0 {
 		return s.expandCommand(listed[0], in)
 	}
 
-	var commands, lines []string
+	var commands, opening, lines []string
 	endBlock := func() {
 		if len(lines) == 0 {
 			return
 		}
-		block := Script(slices.Concat(in.guard, lines)...)[0]
+		block := Script(slices.Concat(opening, in.guard, lines)...)[0]
 		if slices.ContainsFunc(commands, display.IsBlock) {
 			block = display.SkipIfLastFailed(block)
 		}
 		commands = append(commands, block)
-		lines = nil
+		opening, lines = nil, nil
 	}
 
 	for _, command := range listed {
-		if display.IsInstruction(command) {
+		switch checks, isOpening := s.expandOpening(command, in); {
+		case isOpening:
+			opening = checks
+		case display.IsInstruction(command):
 			endBlock()
 			commands = append(commands, command)
-		} else {
+		default:
 			lines = append(lines, s.expandCommand(command, in)...)
 		}
 	}
@@ -118,21 +126,60 @@ func (s Site) expandCommands(listed []string, in procedureInput) []string {
 	return commands
 }
 
+// expandOpening expands a placeholder that decides whether a part is to run here at all. Its lines precede the guard,
+// which would take the cluster that the plan has created for a reason to refuse.
+func (s Site) expandOpening(command string, in procedureInput) (lines []string, ok bool) {
+	reset, rejoin := s.rancherChanges(in)
+	once := func(skip []string, machines Machines) []string {
+		if s.PlanID == "" {
+			return machines.Require()
+		}
+		return slices.Concat(skip, machines.Require(), []string{reset.Mark.Absent()})
+	}
+
+	switch command {
+	case onSurvivor:
+		return in.roles.Survivor("").Require(), true
+	case beforeAnyChange:
+		const result = "the plan has gone further on this machine."
+		return once(slices.Concat(SkipIf(reset.Holds(), result), SkipIf(rejoin.Holds(), result)), Machines{}), true
+	case beginReset:
+		return once(reset.SkipIfDone(), in.roles.Survivor(rejoiningServers)), true
+	case beginRejoin:
+		return once(rejoin.SkipIfDone(), in.roles.Rest(resettingServer)), true
+	}
+	return nil, false
+}
+
+// rancherChanges returns the two ways in which a reset of k3s or RKE2 changes a server.
+func (s Site) rancherChanges(in procedureInput) (reset, rejoin Change) {
+	db := s.rancherRoot() + "/server/db"
+	reset = Change{Mark: MarkOf(db, s.PlanID), DataDir: db + "/etcd", Name: "reset", Result: "the cluster was reset on this server."}
+	rejoin = Change{
+		Mark: reset.Mark, DataDir: reset.DataDir, Name: "emptied", Result: "the old data has been moved aside.",
+		Empties: true, OldIDs: in.MemberIDs,
+	}
+
+	runs := InUseCondition(reset.DataDir)
+	return reset.ThenStarts(s.Start(), runs), rejoin.ThenStarts(s.Start(), runs)
+}
+
 // expandCommand expands one command or placeholder from the platform table into script lines.
 func (s Site) expandCommand(command string, in procedureInput) []string {
-	if s.PlanID == "" && (command == requireNoMark || command == setMark) {
+	if s.PlanID == "" && (command == recordReset || command == recordRejoin) {
 		return nil
 	}
 
 	db := s.rancherRoot() + "/server/db"
 	data := `"$(` + Call("existing_path", s.Data()) + `)"`
 	needed := in.Size + RestoreOverhead
+	reset, rejoin := s.rancherChanges(in)
 
 	switch command {
-	case requireNoMark:
-		return []string{MarkOf(db, s.PlanID).Absent()}
-	case setMark:
-		return []string{MarkOf(db, s.PlanID).Set()}
+	case recordReset:
+		return []string{reset.Record()}
+	case recordRejoin:
+		return []string{rejoin.Record()}
 	case moveDBAside:
 		return append([]string{Call("require_unused", db+"/etcd")}, MoveToNewDirectory(db, db+".old")...)
 	case requireBackup:

@@ -205,9 +205,15 @@ var openShiftRecover = procedure{
 	parts: []part{{
 		on: "the node with the latest data", does: "starts a new cluster",
 		text:     "restore the quorum. Nodes that are online rejoin automatically. Replace the others afterwards.",
-		commands: []string{"sudo -E /usr/local/bin/quorum-restore.sh"},
+		commands: []string{onSurvivor, "sudo -E /usr/local/bin/quorum-restore.sh"},
 	}},
 }
+
+// These are the machines of the parts that reset a cluster of k3s or RKE2.
+const (
+	resettingServer  = "one server"
+	rejoiningServers = "the other servers"
+)
 
 // rancherReset returns the procedure that resets a cluster of k3s or RKE2. flags is empty or begins with a space.
 func rancherReset(p Platform, text, flags string, checks ...string) procedure {
@@ -218,15 +224,15 @@ func rancherReset(p Platform, text, flags string, checks ...string) procedure {
 		parts: []part{{
 			on: "every server", does: "stops " + p.Title, heading: "# On every server:",
 			text:     "stop " + p.Title + ".",
-			commands: slices.Concat([]string{verifyBackupIfPresent}, checks, p.Stop),
+			commands: slices.Concat([]string{beforeAnyChange, verifyBackupIfPresent}, checks, p.Stop),
 		}, {
-			on: "one server", does: "starts a new cluster", heading: "# On one, whose configuration must not have the key server:",
+			on: resettingServer, does: "starts a new cluster", heading: "# On one, whose configuration must not have the key server:",
 			text:     `reset the cluster and start it. This server's configuration must not have the key "server".`,
-			commands: slices.Concat([]string{requireBackup}, checks, []string{reset, setMark, "systemctl daemon-reload", "systemctl start {unit}"}),
+			commands: slices.Concat([]string{beginReset, requireBackup}, checks, []string{reset, recordReset, "systemctl daemon-reload", "systemctl start {unit}"}),
 		}, {
-			on: "the other servers", does: "moves the data aside, joins the new cluster", heading: "# On the others:",
+			on: rejoiningServers, does: "moves the data aside, joins the new cluster", heading: "# On the others:",
 			text:     `move the data aside and rejoin. In their configuration, the key "server" must lead to a running server.`,
-			commands: []string{requireNoMark, moveDBAside, setMark, "systemctl daemon-reload", "systemctl start {unit}"},
+			commands: []string{beginRejoin, moveDBAside, recordRejoin, "systemctl daemon-reload", "systemctl start {unit}"},
 		}},
 	}
 }

@@ -2,9 +2,9 @@ package platform
 
 import (
 	_ "embed" // for the files in functions
-	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
@@ -16,6 +16,10 @@ import (
 var (
 	//go:embed functions/data.sh
 	dataFunctions string
+	//go:embed functions/machine.sh
+	machineFunctions string
+	//go:embed functions/repeat.sh
+	repeatFunctions string
 	//go:embed functions/quorum.sh
 	quorumFunctions string
 	//go:embed functions/files.sh
@@ -27,7 +31,7 @@ var (
 // shellFunctions returns the definitions of all functions. Each calls only fail, those before it, or those that the
 // step defines.
 func shellFunctions() (definitions []string) {
-	for _, file := range []string{dataFunctions, quorumFunctions, fileFunctions, verifyFunctions} {
+	for _, file := range []string{dataFunctions, machineFunctions, repeatFunctions, quorumFunctions, fileFunctions, verifyFunctions} {
 		paragraphs := strings.Split(strings.TrimSpace(file), "\n\n")
 		definitions = append(definitions, paragraphs[1:]...)
 	}
@@ -59,21 +63,15 @@ func Script(commands ...string) []string {
 
 	var definitions, lines []string
 	for _, command := range commands {
-		switch {
-		case !functionDefPattern.MatchString(command):
+		switch definition := strings.TrimLeft(command, " "); {
+		case !functionDefPattern.MatchString(definition):
 			lines = append(lines, command)
-		case !slices.Contains(definitions, command):
-			definitions = append(definitions, command)
+		case !slices.Contains(definitions, definition):
+			definitions = append(definitions, definition)
 		}
 	}
 
-	for _, function := range slices.Backward(shellFunctions()) {
-		call := regexp.MustCompile(`\b` + functionNamePattern.FindStringSubmatch(function)[1] + `\b`)
-		if slices.ContainsFunc(slices.Concat(definitions, lines), call.MatchString) {
-			definitions = slices.Insert(definitions, 0, function)
-		}
-	}
-
+	definitions = append(functionsCalledBy(slices.Concat(definitions, lines)), definitions...)
 	if len(definitions) > 0 {
 		definitions = []string{escapeNewlines(strings.Join(definitions, "\n")), stepBegins}
 	}
@@ -84,6 +82,25 @@ func Script(commands ...string) []string {
 		body = defineNewline + "\n" + body
 	}
 	return []string{display.Block(enterBlock, body)}
+}
+
+// functionsCalledBy returns the [shellFunctions] that the lines need, directly or through another.
+func functionsCalledBy(lines []string) (needed []string) {
+	mentioned := map[string]bool{}
+	mention := func(text string) {
+		for word := range strings.FieldsFuncSeq(text, func(r rune) bool { return r != '_' && !unicode.IsLetter(r) && !unicode.IsDigit(r) }) {
+			mentioned[word] = true
+		}
+	}
+	mention(strings.Join(lines, "\n"))
+
+	for _, function := range slices.Backward(shellFunctions()) {
+		if mentioned[functionNamePattern.FindStringSubmatch(function)[1]] {
+			needed = slices.Insert(needed, 0, function)
+			mention(function)
+		}
+	}
+	return needed
 }
 
 // reportSuccess returns the last line of a step, which prints a success message. The message goes to stderr

@@ -25,6 +25,7 @@ type Site struct {
 	PlanID string
 
 	observedForm Form
+	dataDirFlag  string // see [WithAssumedDataDir]
 }
 
 // UnknownHint is printed with the steps when the platform is unknown.
@@ -94,6 +95,8 @@ func (s Site) forPods(pods []string, command string) (commands []string) {
 	}
 	return commands
 }
+
+func (s Site) unit() string { return cmp.Or(s.Unit, s.Name.platform().Unit) }
 
 func (s Site) manifest() string { return cmp.Or(s.Manifest, s.Name.platform().Manifest) }
 
@@ -187,7 +190,7 @@ func (s Site) Restore(file string) (_ display.Step, ok bool) {
 }
 
 // Recover is like Restore, but for rebuilding the cluster from one member's data after the quorum is lost.
-func (s Site) Recover() (_ display.Step, ok bool) { return NativeRecovery(s, 0, nil) }
+func (s Site) Recover() (_ display.Step, ok bool) { return NativeRecovery(s, 0, Roles{}, nil) }
 
 // Replace is like Restore, for replacing a member while the others have a quorum.
 func (s Site) Replace() (_ display.Step, ok bool) {
@@ -217,7 +220,7 @@ func (s Site) replacePlaceholders(commands []string, more ...string) (filled []s
 		rootFlag = " --data-dir=" + quoted(root)
 	}
 
-	names := strings.NewReplacer(append(more, "{unit}", quoted(cmp.Or(s.Unit, s.Name.platform().Unit)), "{root}", rootFlag)...)
+	names := strings.NewReplacer(append(more, "{unit}", quoted(s.unit()), "{root}", rootFlag)...)
 	for _, command := range commands {
 		filled = append(filled, names.Replace(command))
 	}

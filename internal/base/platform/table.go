@@ -19,8 +19,13 @@ const (
 
 // Placeholders in a platform's own procedures, which expandCommand expands into script lines.
 const (
-	requireNoMark       = "{once}"         // fails if the plan's [Mark] exists
-	setMark             = "{done}"         // creates the plan's [Mark]
+	beforeAnyChange = "{before any change}" // skips the part if the plan has gone further on this machine
+	onSurvivor      = "{on survivor}"       // fails on the other machines of a recovery
+	beginReset      = "{begin reset}"       // lets the part run once, and only on the survivor
+	beginRejoin     = "{begin rejoin}"      // lets the part run once, and not on the survivor
+	recordReset     = "{reset}"             // records that [Change]
+	recordRejoin    = "{rejoined}"          // records that [Change]
+
 	moveDBAside         = "{move db}"      // moves the data of k3s or RKE2 aside
 	requireRestoreSpace = "{room beside}"  // checks for space to restore next to the old data
 	requireReplaceSpace = "{room instead}" // checks for space to restore after the old data is moved out
@@ -188,8 +193,8 @@ func rancherPlatform(own Platform) Platform {
 
 	// Without --etcd-s3=false, a server configured for S3 would look for the file in the bucket.
 	p.Restore = rancherReset(p, "Reset the cluster to the backup. If the reset fails because the old data is damaged, move db/etcd aside and try again.",
-		" --cluster-reset-restore-path={file} --etcd-s3=false", requireNoMark, requireRestoreSpace)
-	p.Recover = rancherReset(p, "Reset the cluster on the server with the latest data. That data is kept.", "", requireNoMark)
+		" --cluster-reset-restore-path={file} --etcd-s3=false", requireRestoreSpace)
+	p.Recover = rancherReset(p, "Reset the cluster on the server with the latest data. That data is kept.", "")
 	p.Replace = rancherReplace(p)
 	return p
 }

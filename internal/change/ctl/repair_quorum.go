@@ -151,18 +151,23 @@ func (q *repairQuorum) plan(ctx context.Context, site platform.Site, stderr io.W
 // checkMembers notes the members of the plan, and refuses it if they do not fit this host.
 func (q *repairQuorum) checkMembers(ctx context.Context, site platform.Site, r *recovery.Recovery) {
 	_, isNative := site.Recover() // Such a platform chooses the addresses itself.
-	if isNative || r.VotersFrom == nil {
+	if isNative {
 		return
 	}
 
-	notes, err := q.target.checkMembers(ctx, plannedMembers{
-		list: r.Voters, origin: r.VotersFrom.String(), survivor: r.Founder, fromOwnData: r.Restore == nil,
-	})
+	// A survivor's data may be anywhere, so its steps decide on their own machine.
+	warnings, err := q.target.checkDataDir(ctx, r.Voters, r.Restore != nil && q.target.output != "json")
+	var notes []string
+	if err == nil && r.VotersFrom != nil {
+		notes, err = q.target.checkMembers(ctx, plannedMembers{
+			list: r.Voters, origin: r.VotersFrom.String(), survivor: r.Founder, fromOwnData: r.Restore == nil,
+		})
+	}
 	if err != nil {
 		r.Refusals = append(r.Refusals, err.Error())
 		r.Steps, r.SiteSteps, r.Restore = []platform.ManualStep{}, nil, nil
 	}
-	q.notes = append(q.notes, notes...)
+	q.notes = slices.Concat(q.notes, notes, warnings)
 }
 
 // askPeers warns if peers in this host's settings have a quorum. The steps ask again, and then demand a confirmation.

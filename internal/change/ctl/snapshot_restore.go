@@ -167,28 +167,35 @@ func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.
 		fmt.Fprintln(stderr, "# etcd-monitor: warning: "+suspectDataWarning(s.file, r))
 	}
 
+	listed, err := contents.Members(s.file, os.TempDir())
 	if len(r.Members) == 0 {
-		r.Members, err = contents.Members(s.file, os.TempDir())
+		r.Members = snapshot.Voters(listed)
 	}
 	s.oldMembers = r.Members
 	if len(s.members) > 0 {
-		r.Members, err = s.members, nil // The old members only help the last step to find the cluster.
+		r.Members = s.members
 	}
-	if len(r.Members) == 0 {
+
+	switch {
+	case len(r.Members) == 0:
 		return none, cli.UsageError(errors.Join(errors.New("--initial-cluster is required because neither the backup nor its record "+
 			"file lists the members"), err))
+	case err != nil: // A full temporary directory must not block a restore.
+		fmt.Fprint(stderr, shellComment("etcd-monitor: warning: the steps can tell machines apart only by their addresses: "+err.Error()))
 	}
 
 	now := time.Now()
 	token := cmp.Or(s.token, "etcd-cluster-"+now.UTC().Format("20060102T150405Z"))
 	unpack, file := contents.UnpackCommand(ctx, s.file)
 	restore := snapshot.Restore{
-		File: file, Members: r.Members, Token: token, DataDir: dataDir, Copied: contents.Copied, UnpackCommand: unpack,
+		File: file, Members: r.Members, Listed: listed, Token: token, DataDir: dataDir, Copied: contents.Copied, UnpackCommand: unpack,
 		TokenIsGiven: s.token != "", PlanID: newPlanID(), Size: contents.UnpackedSize(), SHA256: contents.UnpackedSHA256(),
 	}
 	s.planRevision(&restore, contents, now, stderr)
 	if datadir.Contains(s.file) {
-		restore.CopyTo, err = datadir.DirOutsideMember()
+		if restore.CopyTo, err = datadir.DirOutsideMember(); err != nil {
+			return none, err
+		}
 	}
 
 	// A database inside a data directory changes whenever etcd tries to start, which would fail the checksum
@@ -197,7 +204,7 @@ func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.
 	if mayChange && len(r.Members) == 1 {
 		restore.SHA256, restore.Revision, restore.Keys = "", 0, nil
 	}
-	return restore, err
+	return restore, nil
 }
 
 // localBackup returns the local path of a backup. A backup in an object store is first downloaded to the
@@ -240,10 +247,18 @@ func (s *snapshotRestore) planRevision(r *snapshot.Restore, contents snapshot.Co
 // checkMembers returns the lines about the members for the outline, or an error if they do not fit this host.
 func (s *snapshotRestore) checkMembers(ctx context.Context, site platform.Site, r snapshot.Restore) ([]string, error) {
 	_, isNative := site.Restore(r.File) // Such a platform chooses the addresses itself.
-	if isNative || len(s.members) > 0 {
+	if isNative {
 		return nil, nil
 	}
-	return s.target.checkMembers(ctx, plannedMembers{list: r.Members, origin: "the backup"})
+
+	// The commands in JSON stop nothing, and a script may move their result.
+	warnings, err := s.target.checkDataDir(ctx, r.Members, s.target.output != "json")
+	if err != nil || len(s.members) > 0 {
+		return warnings, err
+	}
+
+	notes, err := s.target.checkMembers(ctx, plannedMembers{list: r.Members, origin: "the backup"})
+	return append(notes, warnings...), err
 }
 
 // needsRevisionBump reports whether the restore must bump the revision, which Kubernetes requires. It returns true if

@@ -188,7 +188,7 @@ func newPlanID() string { return time.Now().UTC().Format("20060102T150405.000Z")
 
 // site returns the platform that runs the members, along with their data directory. paths are the command's
 // file arguments, which help to guess the platform.
-func (t *target) site(ctx context.Context, dataDir func(platform.Site) string, paths ...string) (platform.Site, error) {
+func (t *target) site(ctx context.Context, dataDir *dataDirFlag, paths ...string) (platform.Site, error) {
 	c, err := t.configuredCluster(ctx)
 	if err != nil && t.local {
 		return platform.Site{}, err
@@ -200,9 +200,10 @@ func (t *target) site(ctx context.Context, dataDir func(platform.Site) string, p
 	c.Site.Name = cmp.Or(platform.Name(t.platform), c.Site.Name)
 	site := c.Site
 	if t.output != "json" { // Do not guess the platform for JSON, whose commands scripts run unreviewed.
-		site = c.SiteOf(append(paths, dataDir(platform.Site{}), t.cacert, t.cert)...)
+		site = c.SiteOf(append(paths, dataDir.applyTo(platform.Site{}).DataDir, t.cacert, t.cert)...)
 	}
-	site.DataDir, site.PlanID = dataDir(site), newPlanID()
+	site = dataDir.applyTo(site)
+	site.PlanID = newPlanID()
 
 	machine := local.Look(ctx)
 	m := memberOfDirectory(machine, site.DataDir)
@@ -211,11 +212,16 @@ func (t *target) site(ctx context.Context, dataDir func(platform.Site) string, p
 		t.ownMember = m
 	}
 
+	t.directories = hostDirectories{flag: dataDir, planned: site.DataDir}
+	if m == nil {
+		t.directories.elsewhere = machine.Members
+	}
+
 	// A platform detected on this host takes precedence over a guess, but not over the user's choice.
 	if m != nil && (c.Site.Name == "" || c.Site.Name == m.Site.Name) {
 		here := platform.WithForm(m.Site, host.CommonForm(m.Settings))
 		here.Name, here.DataDir, here.PlanID = cmp.Or(here.Name, site.Name), site.DataDir, site.PlanID
-		return here, nil
+		return dataDir.applyTo(here), nil
 	}
 	return site, nil
 }
@@ -246,21 +252,6 @@ func resolvePath(dir string) string {
 		return filepath.Join(resolvePath(parent), filepath.Base(dir))
 	}
 	return dir
-}
-
-// addDataDirFlag adds the flag for the members' data directory. The returned function returns the flag's value,
-// or the site's data directory if the flag was not given.
-func addDataDirFlag(cmd *kingpin.CmdClause, flag, help string) func(platform.Site) string {
-	given := false
-	typed := cmd.Flag(flag, help+" With --local or --platform, the default is the member's or the platform's data directory.").
-		Default(defaultDataDir).IsSetByUser(&given).String()
-
-	return func(site platform.Site) string {
-		if given {
-			return *typed
-		}
-		return site.Data()
-	}
 }
 
 // shellComment turns every line of text into a shell comment. This includes lines that result from line breaks in

@@ -75,11 +75,16 @@ func (d *scriptDir) writeSteps(stdout io.Writer, lost, warnings string, site pla
 		return fmt.Errorf("--out: %w", err)
 	}
 
+	digits := len(strconv.Itoa(len(steps))) // Equal widths make ls list the files in order.
+	number := func(i int) string { return fmt.Sprintf("%0*d", digits, i+1) }
+	for i, step := range steps {
+		origin.Scripts = append(origin.Scripts, platform.ScriptNames(number(i), step)...)
+	}
+
 	var all []platform.ScriptFile
 	var listed []display.Step
-	digits := len(strconv.Itoa(len(steps))) // Equal widths make ls list the files in order.
 	for i, step := range steps {
-		files := origin.ScriptFiles(fmt.Sprintf("%0*d", digits, i+1), step)
+		files := origin.ScriptFiles(number(i), step)
 		all = append(all, files...)
 		listed = append(listed, withFileNames(step, files))
 	}

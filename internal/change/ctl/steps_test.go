@@ -3,8 +3,6 @@ package ctl
 import (
 	"io"
 	"testing"
-
-	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 )
 
 // Scripts read the JSON, and were written when the default data directory depended on no other argument.
@@ -17,7 +15,7 @@ func TestJSONOutputDoesNotGuessDataDirectory(t *testing.T) {
 		{"simple", "", ofK3s},
 	} {
 		target := &target{output: c.output, platform: c.platform, stderr: io.Discard}
-		site, err := target.site(t.Context(), platform.Site.Data, backup)
+		site, err := target.site(t.Context(), &dataDirFlag{}, backup)
 		if err != nil || site.Data() != c.want {
 			t.Errorf("%s with --platform=%q: %s, %v; want %s", c.output, c.platform, site.Data(), err, c.want)
 		}

@@ -64,6 +64,7 @@ type target struct {
 	// ownMember is the member on this host that a recovery plan is for, or nil. It and the host's addresses are set by site.
 	ownMember    *host.Member
 	ownAddresses []netip.Addr
+	directories  hostDirectories // set by site too
 }
 
 // targetFlags lists etcd-monitor's own global flags, which precede the command.

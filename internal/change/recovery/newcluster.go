@@ -3,6 +3,7 @@ package recovery
 import (
 	"cmp"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 
@@ -18,7 +19,7 @@ func (p *planner) startNormally(check platform.ManualStep) {
 	note, place := p.prepareDataDir()
 	text := "On " + p.chosen.Member + ", keep a copy of the data, and start etcd as usual: it is the only voting member. " +
 		"Do not use --force-new-cluster, which can drop the last writes in its log." + note
-	p.Steps = append(p.Steps, p.survivorStep("copies the data, starts etcd normally", text, place, platform.Site.StartAndWait), check)
+	p.Steps = append(p.Steps, p.survivorStep("copies the data, starts etcd normally", text, place, platform.Site.StartAndWait, platform.InUseCondition(p.DataDir)), check)
 }
 
 // forceNewCluster adds the steps that start the chosen member with --force-new-cluster.
@@ -33,7 +34,7 @@ func (p *planner) forceNewCluster(check platform.ManualStep) {
 	// Fall back to the shell function own_state on machines where etcd-monitor is not installed.
 	answers := "{ " + check.Commands[0] + ` || [ "$(own_state)" = has-leader ]; }`
 	start := func(site platform.Site) []string { return site.ForceNewCluster(answers) }
-	p.Steps = append(p.Steps, p.survivorStep("copies the data, forces a new cluster of one member", text, place, start), check)
+	p.Steps = append(p.Steps, p.survivorStep("copies the data, forces a new cluster of one member", text, place, start, answers), check)
 }
 
 // restoreNewCluster adds the steps that restore the chosen member's own database as a single-member cluster.
@@ -52,7 +53,8 @@ func (p *planner) restoreNewCluster(self backup.Member, check platform.ManualSte
 		"Do not use --force-new-cluster: " + why + ". " + snapshot.EtcdutlHint + note
 
 	const does = "moves the data aside, starts a new cluster from its database"
-	p.Steps = append(p.Steps, p.survivorStep(does, text, append(place, restore.ReplaceCommands(self)...), platform.Site.StartAndWait), check)
+	replace := append(place, restore.ReplaceCommands(self)...)
+	p.Steps = append(p.Steps, p.survivorStep(does, text, replace, platform.Site.StartAndWait, platform.InUseCondition(p.DataDir)), check)
 }
 
 // ownRestore describes the restore of the chosen member's own database.
@@ -70,12 +72,17 @@ func (p *planner) stopOthersStep() platform.ManualStep {
 	outline := p.otherMachines() + ": stops etcd, moves the data aside"
 	text := "On every other machine of the cluster (NOT on " + name + "), stop etcd and move any data away. " +
 		"Lost machines must never start etcd again with their old data."
-	isOther := display.Require("! "+p.chosenDataCondition(), "This is the machine of "+name+". Run this step only on the others.")
+
+	roles := p.survivorAndRest()
+	emptied := p.change("emptied", "the old data has been moved aside.")
+	emptied.Empties, emptied.OldIDs = true, roles.IDs()
 	hasRoom := platform.Call("require_room_to_move", p.DataDir)
 
 	return platform.Manual(outline, text, func(site platform.Site) []string {
-		return slices.Concat(platform.RequireNoExternalWAL(site), []string{p.doneMarker().Absent(), isOther, hasRoom}, p.memberGuard(site), site.Stop(),
-			platform.MoveAside(p.DataDir), []string{p.doneMarker().Set()})
+		return slices.Concat(
+			emptied.SkipIfDone(), roles.Rest(name).Require(), []string{p.doneMarker().Absent()},
+			platform.RequireDataDir(site, p.DataDir, nil), platform.RequireNoExternalWAL(site), []string{hasRoom}, p.memberGuard(site),
+			site.Stop(), platform.MoveAside(p.DataDir), []string{emptied.Record()})
 	})
 }
 
@@ -90,36 +97,58 @@ func (p *planner) otherMachines() string {
 	}
 	slices.Sort(names)
 
-	text := "all except " + p.chosen.Member
+	text := p.allExceptChosen()
 	if len(names) > 0 {
 		text += " (" + strings.Join(names, ", ") + ")"
 	}
 	return text
 }
 
+func (p *planner) allExceptChosen() string { return "all except " + p.chosen.Member }
+
 // survivorStep returns a step that stops the chosen member, runs the change commands on its data, and starts
 // it. The step can run only once, and only on the machine with that data. Anywhere else it would start a
 // second cluster with older data or none. The does argument summarises the change for the outline.
-func (p *planner) survivorStep(does, text string, change []string, start func(platform.Site) []string) platform.ManualStep {
+// serves is a shell condition that is true once the start has worked.
+func (p *planner) survivorStep(does, text string, change []string, start func(platform.Site) []string, serves string) platform.ManualStep {
 	if p.chosen.replay != nil {
 		does += " (after a repair of the data)"
 	}
 	if p.chosenIsOutsideDataDir() {
 		does = "puts " + p.chosen.Name + " in place, " + does
 	}
-	outline := p.chosen.Member + ": stops etcd, " + does
-
-	isHere := p.chosenDataCondition()
-	if p.chosenIsOutsideDataDir() {
-		isHere = "[ -e " + display.ShellQuote(p.chosen.dir.Path) + " ] || " + isHere
-	}
-	isHere = display.Require(isHere, "The data of "+p.chosen.Member+" is not here. Check the machine, and --member-data-dir.")
+	outline := p.chosen.Member + ": stops etcd, " + does + ", in " + p.DataDir
 
 	return platform.Manual(outline, text, func(site platform.Site) []string {
-		return slices.Concat(platform.RequireNoExternalWAL(site), []string{p.doneMarker().Absent(), isHere},
-			p.methodPreconditions(site), p.survivorSpaceCheck(), p.survivorGuard(site), site.Stop(),
-			[]string{platform.Call("require_unused", p.DataDir)}, change, []string{p.doneMarker().Set()}, site.Reload(), start(site))
+		recovered := p.change("recovered", "the recovered data is in place.").ThenStarts(start(site), serves)
+		return slices.Concat(
+			recovered.SkipIfDone(), p.requireSurvivor(site), platform.RequireNoExternalWAL(site),
+			p.methodPreconditions(site), p.survivorSpaceCheck(), p.survivorGuard(site),
+			site.Stop(), []string{platform.Call("require_unused", p.DataDir)}, change, []string{recovered.Record()},
+			site.Reload(), start(site))
 	})
+}
+
+// requireSurvivor returns the lines that fail unless the machine has the chosen data, and the plan has not changed it
+// yet. Any machine with that data will do.
+func (p *planner) requireSurvivor(site platform.Site) []string {
+	isHere := p.chosenDataCondition()
+	var original []string
+	if p.chosenIsOutsideDataDir() {
+		isHere = p.chosenCopyCondition() + " || " + isHere
+		if p.chosen.method != restoreOwnDatabase && p.chosen.replay == nil { // etcd may as well start from the original.
+			original = append(original, path.Dir(p.chosen.dir.Path))
+		}
+	}
+
+	var lines []string
+	if whose := p.survivorAndRest().Survivor(p.allExceptChosen()).Require(); whose != nil {
+		lines = display.If("! { "+isHere+"; }", whose...)
+	}
+	return slices.Concat(lines,
+		[]string{p.doneMarker().Absent()},
+		platform.RequireDataDir(site, p.DataDir, []uint64{uint64(p.chosen.id)}, original...),
+		[]string{display.Require(isHere, "The data of "+p.chosen.Member+" is not here. Check the machine, and --member-data-dir.")})
 }
 
 // methodPreconditions returns the lines that fail if the chosen method cannot work on the machine.
@@ -134,11 +163,15 @@ func (p *planner) methodPreconditions(site platform.Site) []string {
 	}
 }
 
-func (p *planner) doneMarker() platform.Mark { return platform.MarkOf(p.DataDir, p.Site.PlanID) }
-
 // chosenDataCondition returns a shell condition that is true if the machine's data directory belongs to the chosen member.
 func (p *planner) chosenDataCondition() string {
 	return platform.BelongsToCondition(p.DataDir, uint64(p.chosen.id))
+}
+
+// chosenCopyCondition returns a shell condition that is true if the machine has the chosen directory. Other machines
+// may have their own data at that path.
+func (p *planner) chosenCopyCondition() string {
+	return platform.HoldsMemberCondition(p.chosen.dir.Path, uint64(p.chosen.id))
 }
 
 // chosenIsOutsideDataDir reports whether the chosen source is a directory other than the data directory that etcd
@@ -151,7 +184,7 @@ func (p *planner) chosenIsOutsideDataDir() bool {
 // is not the directory that etcd starts from.
 func (p *planner) otherDirectoryCondition() string {
 	from := display.ShellQuote(p.chosen.dir.Path)
-	return fmt.Sprintf(`[ -e %[1]s ] && [ "$(stat -Lc %%d:%%i %[1]s)" != "$(stat -Lc %%d:%%i %[2]s 2>/dev/null)" ]`, from, p.quotedDataPath("/member"))
+	return p.chosenCopyCondition() + fmt.Sprintf(` && [ "$(stat -Lc %%d:%%i %s)" != "$(stat -Lc %%d:%%i %s 2>/dev/null)" ]`, from, p.quotedDataPath("/member"))
 }
 
 // placeDirectory returns the commands that copy the chosen directory into etcd's data directory, and a note

@@ -142,7 +142,13 @@ func (p *planner) replayStep(s *Source) platform.ManualStep {
 
 	return platform.Manual(outline, text, func(site platform.Site) []string {
 		site.DataDir, site.WALDir = p.DataDir, p.Site.WALDir
-		return host.ReplayLines(s.replay, site, p.memberGuard(site))
+		runs := platform.InUseCondition(p.DataDir)
+		repaired := p.change("repaired", "the data has been repaired.").ThenStarts(site.Start(), runs)
+
+		// The examined files may be repaired again, and on any machine, for as long as etcd has not started from them.
+		isNotDue := "! " + host.UnchangedCondition + " || " + runs
+		opening := display.If(isNotDue, append(repaired.SkipIfDone(), p.machineToRepair(s).Require()...)...)
+		return slices.Concat(opening, host.ReplayLines(s.replay, site, p.memberGuard(site)), []string{repaired.Record()}, site.Start())
 	})
 }
 

@@ -52,7 +52,7 @@ func (p *planner) addSteps() {
 	for _, step := range p.Steps {
 		p.SiteSteps = append(p.SiteSteps, step.At(p.Site))
 	}
-	if own, ok := platform.NativeRecovery(p.Site, p.minDatabaseSize(), p.nativeRecoveryGuard()); ok && p.Restore == nil {
+	if own, ok := platform.NativeRecovery(p.Site, p.minDatabaseSize(), p.survivorAndRest(), p.nativeRecoveryGuard()); ok && p.Restore == nil {
 		own.Text = fmt.Sprintf("Recover from %v, on the machine of %s. If that is a copy, first put it in place of %s/member there. %s",
 			p.chosen, p.chosen.Member, p.DataDir, own.Text)
 		p.SiteSteps = p.SiteSteps[:warnings]
@@ -285,6 +285,7 @@ func (p *planner) rejoinOtherVoters(ctl string, members []backup.Member) {
 		p.addStep("this machine: adds "+name+" to the cluster; you start etcd on "+name+", without data",
 			"Add "+name+" again. When the command says that it waits for you, "+platform.RejoinInstructions(p.Site),
 			fmt.Sprintf("%s member add %s --peer-urls=%s --promote", ctl, display.ShellQuote(m.Name), peerURLs(m)))
+		p.Steps[len(p.Steps)-1].Opening = p.skipIfJoined(ctl, m.Name)
 	}
 }
 

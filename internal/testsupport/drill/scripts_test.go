@@ -25,7 +25,11 @@ var scriptDrills = []Drill{{
 
 		for i, m := range s.Machines() {
 			s.RequireOutput(steps[i], m.Name())
+			other := s.Machine((i+1)%3 + 1)
+			s.RequireOutput(other.RunExpectingFailure(other.script(steps[i])), "the machine of "+other.Name(), steps[other.Index()])
+
 			m.Run(m.script(steps[i]))
+			s.RequireOutput(m.Run(m.script(steps[i])), "already done")
 		}
 		for _, step := range []string{swap, retire, start} {
 			for _, m := range s.Machines() {
@@ -35,9 +39,11 @@ var scriptDrills = []Drill{{
 		s.AwaitRecovery(3)
 		s.RequireOutput(m1.Run(m1.script(steps[6], "ETCDCTL_ENDPOINTS="+m1.ClientURL())), "same data")
 
-		for _, again := range []string{steps[0], swap} {
-			m1.RunExpectingFailure(m1.script(again))
+		m1.Run("etcdctl put afterwards acknowledged")
+		for _, again := range []int{0, 3, 5} {
+			s.RequireOutput(m1.Run(m1.script(steps[again])), "already done", steps[again+1])
 		}
+		s.RequireOutput(m1.Run("etcdctl get afterwards"), "acknowledged")
 		s.AwaitRecovery(3)
 	},
 }, {
@@ -50,7 +56,8 @@ var scriptDrills = []Drill{{
 		m1.Run("systemctl stop etcd")
 
 		forced := false
-		for _, step := range writtenScripts(s, "etcd-monitor ctl repair quorum --data-dir=/var/lib/etcd") {
+		steps := writtenScripts(s, "etcd-monitor ctl repair quorum --data-dir=/var/lib/etcd")
+		for _, step := range steps {
 			text := m1.Run("head -n 3 plan/" + step)
 			switch {
 			case strings.HasSuffix(step, "-all-except-m1.sh"):
@@ -59,7 +66,7 @@ var scriptDrills = []Drill{{
 				m3.Run(m3.script(step))
 			case strings.Contains(text, "forces a new cluster"):
 				m1.Run(m1.script(step))
-				s.RequireOutput(m1.RunExpectingFailure(m1.script(step)), "already changed")
+				s.RequireOutput(m1.Run(m1.script(step)), "already done")
 				forced = true
 			case strings.Contains(text, "adds m2"):
 				m2.Join(m1.script(step), "systemctl start etcd")
@@ -72,6 +79,15 @@ var scriptDrills = []Drill{{
 
 		if !forced {
 			s.T.Error("no script has forced a new cluster")
+		}
+		s.AwaitRecovery(3)
+
+		for _, again := range steps {
+			m := m1
+			if strings.HasSuffix(again, "-all-except-m1.sh") {
+				m = m2
+			}
+			m.Run(m.script(again))
 		}
 		s.AwaitRecovery(3)
 		m1.RunExpectingFailure(platform.Call("grep -rF", secured.Auth.RootPassword, "plan"))

@@ -58,6 +58,34 @@ func TestPastedRestorePlanRunsOnlyWhenSafe(t *testing.T) {
 	m.expect("sh /run/plan", 1, "already changed this machine")
 }
 
+func TestRestorePlanStopsIfEtcdUsesAnotherDirectory(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	const actual = dataDir + "/default.etcd"
+	m := usual(t, variables)
+	m.set("data-dir", actual)
+	m.write()
+	m.comesUp()
+	m.installSystemctl()
+	m.Run("etcd-monitor ctl --local snapshot save /run/b.db")
+
+	const plan = "etcd-monitor ctl --platform=systemd snapshot restore /run/b.db"
+	m.expect(plan, 1, "repeat the command with --data-dir="+actual)
+	m.expect(plan+" --data-dir=/var/lib/new", 0, "in place in /var/lib/new", "Warning: etcd on this host keeps its data in "+actual, "!find_other_dir")
+
+	// A plan for another address is printed as it would be on another machine.
+	m.Run(plan + " --initial-cluster=node-a=http://192.0.2.99:2380 --out=/run/plan")
+	const first, refusal = "sh /run/plan/1-node-a.sh", "keeps its data in " + actual + ", but"
+	m.Write("/usr/local/sbin/etcdutl", "#!/bin/bash\nmkdir -p ${!#}/member\n")
+	m.Run("chmod +x /usr/local/sbin/etcdutl")
+
+	m.expect("mv "+unitFile+" /run/unit; "+first, 1, refusal) // Only the process shows it.
+	m.stop()
+	m.expect("mv /run/unit "+unitFile+"; "+first, 1, refusal) // Only the unit shows it.
+
+	m.expect("mv "+dataDir+" /var/lib/gone; "+first+"; stat -c owner=%U "+dataDir, 0, "owner=etcd")
+}
+
 func TestRestorePlanStopsAtSeparateWALDir(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()

@@ -8,7 +8,7 @@
 
 # Each file of the write-ahead log begins with the encoded ID of its member.
 holds_member() {
-  head -qc64 "$1"/member/wal/*.wal 2>/dev/null | od -vAn -tx1 | tr -d ' \n' | grep -q "$2"
+  [ -n "$2" ] && head -qc64 "$1"/wal/*.wal 2>/dev/null | od -vAn -tx1 | tr -d ' \n' | grep -Eq "$2"
 }
 
 is_unused() { # The database is not locked, and no process has a file of the data open.

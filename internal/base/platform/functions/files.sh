@@ -65,10 +65,12 @@ require_room_to_replace() { # The old data moves out of $1, and $2 bytes take it
   require_room "$1" $(($2 + old - $(used_bytes "$1/member")))
 }
 
+is_backup() { [ -r "$1" ] && [ "$(sha256sum <"$1")" = "$2  -" ]; }
+
 # Members that are restored from different files form one cluster, and disagree on its data. $3 says how to go on.
 require_backup() {
   [ -r "$1" ] || fail "Cannot read $1. Copy it from the machine that printed the plan."
-  [ "$(sha256sum <"$1")" = "$2  -" ] ||
+  is_backup "$1" "$2" ||
     fail "$1 is damaged, or is not the backup that this plan was printed for: its SHA-256 must be $2." "$3"
 }
 

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/datadir"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
@@ -178,15 +179,14 @@ func (c Contents) CheckPages(ctx context.Context, file, work string) error {
 	return datadir.CheckPages(ctx, database)
 }
 
-// Members returns the voting members recorded in the backup's database. A packed backup is first unpacked under work.
-func (c Contents) Members(file, work string) ([]backup.Member, error) {
+// Members returns the member list in the backup's database. A packed backup is first unpacked under work.
+func (c Contents) Members(file, work string) ([]cluster.ListedMember, error) {
 	database, done, err := c.unpack(file, work, 0)
 	if err != nil {
 		return nil, err
 	}
 	defer done()
-	list, err := datadir.Members(database)
-	return Voters(list), err
+	return datadir.Members(database)
 }
 
 // Kubernetes reports whether the backup contains data written by Kubernetes. A packed backup is first

@@ -11,6 +11,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
@@ -18,6 +19,8 @@ import (
 type Restore struct {
 	File    string // path on the members' machines
 	Members []backup.Member
+	// Listed is the member list in the backup, by which steps recognise a machine's data. It is nil if it is unknown.
+	Listed []cluster.ListedMember
 	// Token distinguishes the new cluster from all others, so that members of the
 	// old one that are still running cannot join it by mistake.
 	Token   string
@@ -118,7 +121,9 @@ func (r Restore) guardCommands(site platform.Site) []string {
 }
 
 func (r Restore) backupAt(file string) platform.Backup {
-	return platform.Backup{File: file, Size: r.Size, SHA256: r.SHA256, Copied: r.Copied, Live: r.Copied && r.CopyTo != ""}
+	return platform.Backup{
+		File: file, Size: r.Size, SHA256: r.SHA256, Copied: r.Copied, Live: r.Copied && r.CopyTo != "", MemberIDs: r.oldIDsOf(r.Members...),
+	}
 }
 
 func (r Restore) requireBackup(site platform.Site) []string { return r.backupAt(r.File).Require(site) }
@@ -130,8 +135,17 @@ func (r Restore) copyStep(outside string) platform.ManualStep {
 	// delete the copy.
 	isThere := display.Require(platform.Call("test -e", r.File), "The database to copy is not on this machine.")
 	return platform.Manual("this machine: copies the database to "+r.CopyTo, text, func(site platform.Site) []string {
-		return slices.Concat([]string{isThere}, r.requireBackup(site), r.guardedWrite(outside, platform.Call("cp", r.File, outside)))
+		return slices.Concat(r.skipIfWritten(outside), []string{isThere}, r.requireBackup(site),
+			r.guardedWrite(outside, platform.Call("cp", r.File, outside)))
 	})
+}
+
+// skipIfWritten returns the script lines that end a step if file already holds the backup.
+func (r Restore) skipIfWritten(file string) []string {
+	if r.SHA256 == "" { // Once the data was swapped, the original is the database of the new cluster.
+		return platform.SkipIf(platform.Call("test -e", file)+" && "+r.doneMarker().Exists(), "the plan has used "+file+".")
+	}
+	return platform.SkipIf(platform.Call("is_backup", file, r.SHA256), file+" has the checksum of the backup.")
 }
 
 // UnpackLine returns one command that creates File, readable only by its owner. It begins with a program, so
@@ -148,7 +162,7 @@ func (r Restore) unpackStep() platform.ManualStep {
 	return platform.ManualStep{
 		Outline:  "this machine: writes an unpacked copy of the backup",
 		Text:     "Unpack the backup, which etcdutl cannot do.",
-		Commands: platform.Script(r.guardedWrite(r.File, create, fill)...),
+		Commands: platform.Script(append(r.skipIfWritten(r.File), r.guardedWrite(r.File, create, fill)...)...),
 	}
 }
 
@@ -170,7 +184,15 @@ func (r Restore) prepareStep(i int) platform.ManualStep {
 	}
 
 	return platform.Manual(outline, text, func(site platform.Site) []string {
-		commands := slices.Concat(platform.RequireNoExternalWAL(site), []string{r.doneMarker().Absent()}, r.requireBackup(site))
+		isStaged := "grep -sqx " + r.ticket(i) + " " + r.ticketFile() + " && test -e " + r.readyFile() + " && test -e " + r.stagePath("/member/snap/db")
+		opening := slices.Concat(
+			r.swapOf(i).SkipIfDone(),
+			r.machineOf(i).Require(),
+			[]string{r.doneMarker().Absent()},
+			platform.RequireDataDir(site, r.DataDir, r.oldIDsOf(m)),
+			platform.SkipIf(isStaged, "the restored data of "+m.Name+" is waiting next to the old data."))
+
+		commands := slices.Concat(platform.RequireNoExternalWAL(site), r.requireBackup(site))
 		if site.StopsInWords() { // A pod's volume is accessible only after the member has stopped.
 			commands = slices.Concat(r.guardCommands(site), site.Stop(), commands, []string{platform.Call("require_unused", r.DataDir)})
 		}
@@ -184,10 +206,10 @@ func (r Restore) prepareStep(i int) platform.ManualStep {
 
 		now := append(r.stagingCommands(quotedNameAndPeers(m)), "touch "+r.readyFile())
 		later := append(r.tryEtcdutl(), platform.Call("echo", lowSpaceMessage))
-		create := platform.Call("test -d", r.DataDir) + " || " + platform.Call("install -d -m 700", r.DataDir)
 		return slices.Concat(
+			opening,
 			commands,
-			[]string{r.measureBackup(), r.cleanupCommand(), create, r.requireRoom()},
+			[]string{r.measureBackup(), r.cleanupCommand(), platform.CreateDataDir(site, r.DataDir), r.requireRoom()},
 			display.IfElse(r.fitsBesideMember(), now, later),
 			[]string{"echo " + r.ticket(i) + " > " + r.ticketFile()},
 		)
@@ -218,12 +240,14 @@ func (r Restore) switchOverSteps() []platform.ManualStep {
 	}
 
 	return []platform.ManualStep{
-		platform.Manual("all members: "+stops+", moves the data aside, puts the restored data in place", stop,
+		platform.Manual("all members: "+stops+", moves the data aside, puts the restored data in place in "+r.DataDir, stop,
 			func(site platform.Site) []string { return r.swapDataCommands(site, pods) }),
 		r.retireStep(),
 		platform.Manual("all members: "+starts, start,
 			func(site platform.Site) []string {
-				return slices.Concat([]string{r.doneMarker().Present()}, site.Reload(), site.Start(pods...))
+				isDone := r.swap().Holds() + " && " + platform.StartedCondition(site, r.DataDir, pods...)
+				skip := platform.SkipIf(isDone, "etcd has been started with the restored data.")
+				return slices.Concat(skip, []string{r.doneMarker().Present()}, site.Reload(), site.Start(pods...))
 			}),
 		platform.VerifyDataStep(r.Ctl, r.expected()),
 	}
@@ -234,12 +258,14 @@ func (r Restore) swapDataCommands(site platform.Site, pods []string) []string {
 	identify := []string{"case $(grep -s . " + r.ticketFile() + ") in"}
 	for i, m := range r.Members {
 		name, peers := quotedNameAndPeers(m)
-		identify = append(identify, fmt.Sprintf("  %s) name=%s peers=%s ;;", r.ticket(i), name, peers))
+		identify = append(identify, fmt.Sprintf("  %s) change=%s name=%s peers=%s ;;", r.ticket(i), r.swapOf(i).Name, name, peers))
 	}
 	identify = append(identify, "  *) fail 'No restored data is waiting on this machine.' ;;", "esac")
 
 	postponed := "[ ! -e " + r.readyFile() + " ]"
 	return slices.Concat(
+		r.swap().SkipIfDone(),
+		[]string{r.doneMarker().Absent()},
 		identify,
 		display.IfElse(postponed,
 			append(r.requireIntact(site), "rm -rf "+r.stagePath(""), r.measureBackup(), r.requireRoom()),
@@ -248,7 +274,7 @@ func (r Restore) swapDataCommands(site platform.Site, pods []string) []string {
 		site.Stop(pods...),
 		platform.MoveAside(r.DataDir, r.removeSpareWAL()),
 		display.If(postponed, r.stagingCommands(`"$name"`, `"$peers"`)...),
-		[]string{r.moveIntoPlaceCommand(), r.cleanupCommand(), r.doneMarker().Set()},
+		[]string{r.moveIntoPlaceCommand(), r.cleanupCommand(), r.swap().Record(), platform.Call("mkdir", string(r.doneMarker())) + `/"$change"`},
 	)
 }
 
@@ -264,7 +290,7 @@ func (r Restore) retireStep() platform.ManualStep {
 
 		isFormer := platform.Call("require_intent", "This machine has no restored data. If it is to stay a member, do the earlier steps here. "+
 			"Otherwise, stop its etcd for good with:")
-		return r.doneMarker().SkipIfSet(slices.Concat([]string{isFormer}, r.guardCommands(site), site.Stop())...)
+		return r.doneMarker().SkipIfSet(slices.Concat(r.formerMachines().Require(), []string{isFormer}, r.guardCommands(site), site.Stop())...)
 	})
 }
 
@@ -289,6 +315,18 @@ func (r Restore) stagePath(name string) string {
 func (r Restore) readyFile() string { return r.stagePath("/ready." + r.PlanID) }
 
 func (r Restore) doneMarker() platform.Mark { return platform.MarkOf(r.DataDir, r.PlanID) }
+
+// swap returns the change that [Restore.swapDataCommands] makes.
+func (r Restore) swap() platform.Change {
+	return platform.Change{Mark: r.doneMarker(), DataDir: r.DataDir, Name: "restored", Result: "the restored data is in place."}
+}
+
+// swapOf is like [Restore.swap], but holds only on the machine where member i was restored.
+func (r Restore) swapOf(i int) platform.Change {
+	swap := r.swap()
+	swap.Name = fmt.Sprint(i + 1)
+	return swap
+}
 
 // ticketFile returns the shell-quoted path of the file that stores a machine's ticket (see [Restore.ticket]).
 // The file is next to the data directory rather than inside it, because that directory's disk may be full.

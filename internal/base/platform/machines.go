@@ -1,0 +1,199 @@
+package platform
+
+import (
+	"encoding/binary"
+	"encoding/hex"
+	"net/netip"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
+)
+
+// This file generates the [Script] lines that keep a step from running on the wrong machine, or on the wrong directory.
+
+// Resident describes how to recognise the machine of a member. Any of the evidence may be missing.
+type Resident struct {
+	Name string
+	// IDs are the member IDs that the data on its machine may have.
+	IDs []uint64
+	// PeerURLs are its addresses after the plan.
+	PeerURLs []string
+	// Step names the machines of its own step, as that step's outline does. It is "" if there is no such step.
+	Step string
+}
+
+// Machines says whom a step is for. The zero value allows every machine.
+type Machines struct {
+	DataDir string
+	// Where completes the sentence "Run this step only on".
+	Where string
+	// Own are the members that the step is for. It refuses the machines of Others.
+	Own, Others []Resident
+	// KeepsData is true if the plan continues with a member's data. That data then outweighs an address, because
+	// it may have been carried to another machine.
+	KeepsData bool
+}
+
+// Require returns script lines that fail if more speaks for the machine being another member's than its own. The
+// evidence is the member ID in the data, and the machine's addresses. A new machine behind NAT has neither, and an
+// address that two members share speaks for both.
+func (m Machines) Require() []string {
+	if len(m.Others) == 0 {
+		return nil
+	}
+
+	hosts := peerHosts
+	if slices.ContainsFunc(peerHosts(slices.Concat(m.Own, m.Others)...), isLoopback) { // Every machine has such an address.
+		hosts = func(...Resident) []string { return nil }
+	}
+	evidence := func(members ...Resident) []string {
+		return []string{encodeIDs(idsOf(members)...), strings.Join(hosts(members...), " ")}
+	}
+
+	dataWeight := "1"
+	if m.KeepsData {
+		dataWeight = "2"
+	}
+
+	lines := []string{Call(requireMachine, append([]string{m.DataDir, dataWeight}, evidence(m.Own...)...)...)}
+	for _, other := range m.Others {
+		refusal := "This is the machine of " + other.Name + ". Run this step only on " + m.Where + ". It has changed nothing."
+		if other.Step != "" {
+			refusal += " Here, run the step for " + other.Step + "."
+		}
+
+		lines[len(lines)-1] += ` \`
+		lines = append(lines, Call(" ", append(evidence(other), fileNameFor(other.Step)+".sh", refusal)...))
+	}
+	return lines
+}
+
+const requireMachine = "require_machine"
+
+func idsOf(members []Resident) (ids []uint64) {
+	for _, m := range members {
+		ids = append(ids, m.IDs...)
+	}
+	return ids
+}
+
+// hostPattern matches the hosts that are safe as unquoted words. URLs come from members, so they are untrusted.
+var hostPattern = lazyregexp.New(`^[\w:][\w.:-]*$`)
+
+// peerHosts returns the hosts in the members' peer URLs. Addresses are spelled as ip(8) prints them.
+func peerHosts(members ...Resident) (hosts []string) {
+	for _, m := range members {
+		for _, peer := range m.PeerURLs {
+			u, err := url.Parse(peer)
+			if err != nil || strings.HasPrefix(u.Scheme, "unix") {
+				continue
+			}
+
+			host := u.Hostname()
+			if address, err := netip.ParseAddr(host); err == nil {
+				host = address.Unmap().WithZone("").String()
+			}
+			if hostPattern.MatchString(host) {
+				hosts = append(hosts, host)
+			}
+		}
+	}
+	return hosts
+}
+
+func isLoopback(host string) bool {
+	address, err := netip.ParseAddr(host)
+	return host == "localhost" || err == nil && address.IsLoopback()
+}
+
+// BelongsToCondition returns a shell condition that is true if dataDir belongs to one of the given members.
+func BelongsToCondition(dataDir string, members ...uint64) string {
+	return HoldsMemberCondition(dataDir+"/member", members...)
+}
+
+// HoldsMemberCondition is like [BelongsToCondition], for the directory that contains wal. It relies on each WAL file
+// beginning with a checksum and the member ID (see Create and cut in etcd's wal.go).
+func HoldsMemberCondition(dir string, members ...uint64) string {
+	return Call("holds_member", dir, encodeIDs(members...))
+}
+
+// encodeIDs returns a regular expression that matches any of the IDs in a hex dump of a WAL file.
+func encodeIDs(ids ...uint64) string {
+	var encoded []string
+	for _, id := range ids {
+		encoded = append(encoded, hex.EncodeToString(binary.AppendUvarint(nil, id)))
+	}
+	return strings.Join(encoded, "|")
+}
+
+// WithAssumedDataDir returns a copy of s that records that the user has not chosen its data directory, which the
+// given flag would do.
+func WithAssumedDataDir(s Site, flag string) Site {
+	s.dataDirFlag = flag
+	return s
+}
+
+// RequireDataDir returns script lines that fail if the machine shows that its etcd uses another directory than dataDir
+// or alsoRight. A running etcd counts if it is in the site's unit or has one of the IDs, because a host may have two
+// clusters. It returns nil if the user has chosen the directory, which may be new on purpose.
+func RequireDataDir(s Site, dataDir string, ids []uint64, alsoRight ...string) []string {
+	if s.dataDirFlag == "" {
+		return nil
+	}
+
+	isRight := `[ -z "$other_dir" ]`
+	for _, dir := range alsoRight {
+		isRight += ` || same_path "$other_dir" ` + quoted(dir)
+	}
+	return append(
+		[]string{Call("find_other_dir", dataDir, encodeIDs(ids...), s.unit(), s.manifest())},
+		display.If("! { "+isRight+"; }", Call("fail_with_other_dir", dataDir, s.dataDirFlag))...)
+}
+
+// CreateDataDir returns a script line that creates dataDir if it is missing, for the user of the site's unit.
+func CreateDataDir(s Site, dataDir string) string {
+	create := "install -d -m 700"
+	if s.unit() != "" {
+		create += ` -o "$(` + Call("unit_user", s.unit()) + `)"`
+	}
+	return Call("test -d", dataDir) + " || " + Call(create, dataDir)
+}
+
+// Roles divides the machines of a recovery into that of the survivor, whose data it keeps, and the rest.
+type Roles struct {
+	dataDir        string
+	survivor, rest []Resident
+}
+
+// NewRoles returns the roles of a recovery. The members need no Step.
+func NewRoles(dataDir string, survivor, rest []Resident) Roles {
+	return Roles{dataDir: dataDir, survivor: survivor, rest: rest}
+}
+
+// Survivor returns the survivor's machine. The rest is referred to restStep.
+func (r Roles) Survivor(restStep string) Machines {
+	if len(r.survivor) == 0 {
+		return Machines{}
+	}
+	where := "the machine of " + r.survivor[0].Name
+	return Machines{DataDir: r.dataDir, Where: where, Own: r.survivor, Others: referredTo(restStep, r.rest), KeepsData: true}
+}
+
+// Rest returns all other machines. The survivor is referred to survivorStep.
+func (r Roles) Rest(survivorStep string) Machines {
+	return Machines{DataDir: r.dataDir, Where: "the others", Own: r.rest, Others: referredTo(survivorStep, r.survivor), KeepsData: true}
+}
+
+// IDs returns the IDs of all members.
+func (r Roles) IDs() []uint64 { return idsOf(slices.Concat(r.survivor, r.rest)) }
+
+func referredTo(step string, members []Resident) []Resident {
+	members = slices.Clone(members)
+	for i := range members {
+		members[i].Step = step
+	}
+	return members
+}
