@@ -144,13 +144,13 @@ func RequireDataDir(s Site, dataDir string, ids []uint64, alsoRight ...string) [
 		return nil
 	}
 
-	isRight := `[ -z "$other_dir" ]`
+	isRight := []string{`[ -z "$other_dir" ]`}
 	for _, dir := range alsoRight {
-		isRight += ` || same_path "$other_dir" ` + quoted(dir)
+		isRight = append(isRight, `same_path "$other_dir" `+quoted(dir))
 	}
 	return append(
 		[]string{Call("find_other_dir", dataDir, encodeIDs(ids...), s.unit(), s.manifest())},
-		display.If("! { "+isRight+"; }", Call("fail_with_other_dir", dataDir, s.dataDirFlag))...)
+		display.If("! { "+strings.Join(isRight, " || ")+"; }", Call("fail_with_other_dir", dataDir, s.dataDirFlag))...)
 }
 
 // CreateDataDir returns a script line that creates dataDir if it is missing, for the user of the site's unit.

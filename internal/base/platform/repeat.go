@@ -110,9 +110,6 @@ func StartedCondition(s Site, dataDir string, otherPods ...string) string {
 		return InUseCondition(dataDir)
 	}
 
-	condition := Call("test -e", s.manifest())
-	for _, isBack := range s.forPods(otherPods, "{ [ -e {manifest} ] || [ ! -e {parked} ]; }") {
-		condition += " && " + isBack
-	}
-	return condition
+	areBack := s.forPods(otherPods, "{ [ -e {manifest} ] || [ ! -e {parked} ]; }")
+	return strings.Join(append([]string{Call("test -e", s.manifest())}, areBack...), " && ")
 }

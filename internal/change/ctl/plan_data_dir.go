@@ -46,34 +46,50 @@ func (f *dataDirFlag) applyTo(site platform.Site) platform.Site {
 type hostDirectories struct {
 	flag    *dataDirFlag
 	planned string
-	// elsewhere has this host's members, unless one of them uses the planned directory.
-	elsewhere []*host.Member
+	members []*host.Member
 }
 
-// checkDataDir returns a warning for the outline if a planned member is on this host and uses another directory. If
-// mustMatch is true, that is an error instead, unless the user has chosen the directory or the member may be another.
+// checkDataDir returns a warning for the outline if a planned member on this host uses another directory, and none
+// uses the planned one. If mustMatch is true, that is an error instead, unless the user has chosen the directory or the
+// member may be another.
 func (t *target) checkDataDir(ctx context.Context, planned []backup.Member, mustMatch bool) (notes []string, _ error) {
 	dirs := t.directories
-	for _, m := range dirs.elsewhere {
-		if m.Foreign || m.Site.DataDir == "" || !m.Wanted && m.Process == nil {
-			continue
+	var other *host.Member
+	var address string
+	for _, m := range dirs.members {
+		switch url := plannedURLOf(ctx, m, planned); {
+		case url == "":
+		case resolvePath(m.Site.DataDir) == resolvePath(dirs.planned):
+			return nil, nil
+		case m.Wanted || m.Process != nil:
+			other, address = m, url
 		}
-
-		local.ReadMemberList(ctx, m)
-		shared := slices.DeleteFunc(slices.Clone(hostFit{member: m}.ownURLs()), func(url string) bool {
-			return !slices.ContainsFunc(planned, func(p backup.Member) bool { return slices.Contains(p.PeerURLs, url) })
-		})
-		if len(shared) == 0 {
-			continue
-		}
-
-		problem := fmt.Sprintf("etcd on this host keeps its data in %s, but the plan is for %s", m.Site.DataDir, dirs.planned)
-		remedy := dirs.flag.name + "=" + display.ShellQuote(m.Site.DataDir)
-		isCertain := !dirs.flag.given && !slices.ContainsFunc(shared, etcd.Loopback) // Any host has a loopback address.
-		if mustMatch && isCertain {
-			return nil, fmt.Errorf("%s: repeat the command with %s, or with the directory that etcd will start from", problem, remedy)
-		}
-		notes = append(notes, t.planWarning(problem+". Unless etcd is to move, use "+remedy))
 	}
-	return notes, nil
+	if other == nil {
+		return nil, nil
+	}
+
+	problem := fmt.Sprintf("etcd on this host keeps its data in %s, but the plan is for %s", other.Site.DataDir, dirs.planned)
+	remedy := dirs.flag.name + "=" + display.ShellQuote(other.Site.DataDir)
+	isCertain := !dirs.flag.given && !etcd.Loopback(address) // Any host has a loopback address.
+	if mustMatch && isCertain {
+		return nil, fmt.Errorf("%s: repeat the command with %s, or with the directory that etcd will start from", problem, remedy)
+	}
+	return []string{t.planWarning(problem + ". Unless etcd is to move, use " + remedy)}, nil
+}
+
+// plannedURLOf returns a peer URL that m shares with a planned member. It returns "" if there is none, or if m's data
+// directory is unknown.
+func plannedURLOf(ctx context.Context, m *host.Member, planned []backup.Member) string {
+	if m.Foreign || m.Site.DataDir == "" {
+		return ""
+	}
+
+	local.ReadMemberList(ctx, m)
+	for _, url := range (hostFit{member: m}).ownURLs() {
+		if slices.ContainsFunc(planned, func(p backup.Member) bool { return slices.Contains(p.PeerURLs, url) }) {
+			return url
+		}
+	}
+	return ""
 }

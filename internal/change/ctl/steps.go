@@ -211,11 +211,7 @@ func (t *target) site(ctx context.Context, dataDir *dataDirFlag, paths ...string
 	if m != nil && m.GetsLogin() {
 		t.ownMember = m
 	}
-
-	t.directories = hostDirectories{flag: dataDir, planned: site.DataDir}
-	if m == nil {
-		t.directories.elsewhere = machine.Members
-	}
+	t.directories = hostDirectories{flag: dataDir, planned: site.DataDir, members: machine.Members}
 
 	// A platform detected on this host takes precedence over a guess, but not over the user's choice.
 	if m != nil && (c.Site.Name == "" || c.Site.Name == m.Site.Name) {

@@ -295,9 +295,8 @@ func TestRepeatedStepsSayWhatIsTrue(t *testing.T) {
 		platforms []platform.Name
 		member    byte
 		steps     []string // those of that member's machine
-		undone    int      // the step that must fail once the old data is back, or else change the machine
 	}{
-		{kind: restorePlan, platforms: plainPlatforms[:3], member: 1, steps: restoreOnM1, undone: 1},
+		{kind: restorePlan, platforms: plainPlatforms[:3], member: 1, steps: restoreOnM1},
 		{kind: forcePlan, platforms: plainPlatforms[2:], member: 1, steps: []string{"m1:"}},
 		{kind: forcePlan, platforms: plainPlatforms[:2], member: 1, steps: []string{"m1:", "this machine: adds m2", "this machine: adds m3"}},
 		{kind: forcePlan, platforms: plainPlatforms, member: 2, steps: []string{"all except"}},
@@ -330,8 +329,11 @@ func TestRepeatedStepsSayWhatIsTrue(t *testing.T) {
 
 			m.run(`mkdir -p "$M$DATA/member" && mv "$M$DATA/member" "$M/new"`)
 			m.writeData(dataPath, c.member)
-			if out, ok, changed := m.run(all.find(t, c.steps[c.undone]).block); ok && !changed {
-				t.Errorf("%s on %q: the work was undone, but:\n%s", c.kind, name, out)
+			for _, step := range c.steps {
+				out, ok, changed := m.run(all.find(t, step).block)
+				if isOnData := !strings.HasPrefix(step, "this machine"); isOnData && ok && !changed {
+					t.Errorf("%s on %q, step %q: the old data is back, but:\n%s", c.kind, name, step, out)
+				}
 			}
 		}
 	}

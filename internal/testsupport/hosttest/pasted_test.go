@@ -73,13 +73,19 @@ func TestRestorePlanStopsIfEtcdUsesAnotherDirectory(t *testing.T) {
 	m.expect(plan, 1, "repeat the command with --data-dir="+actual)
 	m.expect(plan+" --data-dir=/var/lib/new", 0, "in place in /var/lib/new", "Warning: etcd on this host keeps its data in "+actual, "!find_other_dir")
 
-	// A plan for another address is printed as it would be on another machine.
-	m.Run(plan + " --initial-cluster=node-a=http://192.0.2.99:2380 --out=/run/plan")
+	// Without the unit and the process, the plan is printed as it would be on another machine.
+	m.Run("mv " + unitFile + " /run/unit; unshare --pid --fork --mount-proc " + plan + " --out=/run/plan")
 	const first, refusal = "sh /run/plan/1-node-a.sh", "keeps its data in " + actual + ", but"
 	m.Write("/usr/local/sbin/etcdutl", "#!/bin/bash\nmkdir -p ${!#}/member\n")
 	m.Run("chmod +x /usr/local/sbin/etcdutl")
 
-	m.expect("mv "+unitFile+" /run/unit; "+first, 1, refusal) // Only the process shows it.
+	m.expect(first, 1, refusal) // Only the process shows it.
+
+	// Another cluster has the planned directory.
+	const db = dataDir + "/member/snap/db"
+	m.expect("install -D /dev/null "+db+"; flock "+db+" "+first, 1, refusal)
+	m.Run("rm -r " + dataDir + "/member")
+
 	m.stop()
 	m.expect("mv /run/unit "+unitFile+"; "+first, 1, refusal) // Only the unit shows it.
 

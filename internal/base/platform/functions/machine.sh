@@ -75,7 +75,10 @@ same_path() { [ "$(realpath -m "$1")" = "$(realpath -m "$2")" ]; }
 # Settings override each other, so they count only if all their values are other directories of this machine.
 find_other_dir() {
   other_dir=''
-  is_unused "$1" || return 0
+  if ! is_unused "$1"; then # It may be in use by another cluster.
+    holds_member "$1/member" "$2" || other_dir=$(open_data_dir "$2" '')
+    return 0
+  fi
   values=$([ -z "$3" ] || dirs_in_unit "$3"; [ ! -r "$4" ] || dirs_in_manifest "$4") || :
   is_sure=yes
   for value in $values; do

@@ -189,7 +189,7 @@ func (r Restore) prepareStep(i int) platform.ManualStep {
 			r.swapOf(i).SkipIfDone(),
 			r.machineOf(i).Require(),
 			[]string{r.doneMarker().Absent()},
-			platform.RequireDataDir(site, r.DataDir, r.oldIDsOf(m)),
+			platform.RequireDataDir(site, r.DataDir, r.oldIDsAt(m)),
 			platform.SkipIf(isStaged, "the restored data of "+m.Name+" is waiting next to the old data."))
 
 		commands := slices.Concat(platform.RequireNoExternalWAL(site), r.requireBackup(site))
@@ -244,11 +244,7 @@ func (r Restore) switchOverSteps() []platform.ManualStep {
 			func(site platform.Site) []string { return r.swapDataCommands(site, pods) }),
 		r.retireStep(),
 		platform.Manual("all members: "+starts, start,
-			func(site platform.Site) []string {
-				isDone := r.swap().Holds() + " && " + platform.StartedCondition(site, r.DataDir, pods...)
-				skip := platform.SkipIf(isDone, "etcd has been started with the restored data.")
-				return slices.Concat(skip, []string{r.doneMarker().Present()}, site.Reload(), site.Start(pods...))
-			}),
+			func(site platform.Site) []string { return r.startCommands(site, pods) }),
 		platform.VerifyDataStep(r.Ctl, r.expected()),
 	}
 }
@@ -276,6 +272,19 @@ func (r Restore) swapDataCommands(site platform.Site, pods []string) []string {
 		display.If(postponed, r.stagingCommands(`"$name"`, `"$peers"`)...),
 		[]string{r.moveIntoPlaceCommand(), r.cleanupCommand(), r.swap().Record(), platform.Call("mkdir", string(r.doneMarker())) + `/"$change"`},
 	)
+}
+
+// startCommands returns the commands that start a member with the restored data. The operator may have moved that
+// data to another disk, so it need not be the very directory that the swap has left.
+func (r Restore) startCommands(site platform.Site, pods []string) []string {
+	isDone := r.swap().Holds() + " && " + platform.StartedCondition(site, r.DataDir, pods...)
+	lines := append(platform.SkipIf(isDone, "etcd has been started with the restored data."), r.doneMarker().Present())
+
+	if !r.TokenIsGiven { // With the old token, the restored members have their old IDs.
+		isOld := platform.BelongsToCondition(r.DataDir, r.oldIDsOf(r.Members...)...)
+		lines = append(lines, display.Require("! "+isOld, "The old data is back in place. To restore the backup again, print a new plan."))
+	}
+	return slices.Concat(lines, site.Reload(), site.Start(pods...))
 }
 
 // retireStep returns the step that stops old members that are not being restored. If they formed a majority of

@@ -51,6 +51,16 @@ func (r Restore) oldIDsOf(members ...backup.Member) (ids []uint64) {
 	return ids
 }
 
+// oldIDsAt returns the ID of the old member at the address of m, if any. Unlike a name, an address cannot also
+// belong to a second cluster on the machine.
+func (r Restore) oldIDsAt(m backup.Member) []uint64 {
+	i := slices.IndexFunc(r.Listed, func(old cluster.ListedMember) bool { return sharesPeerURL(m, old) })
+	if i < 0 {
+		return nil
+	}
+	return []uint64{uint64(r.Listed[i].ID)}
+}
+
 func sharesPeerURL(m backup.Member, old cluster.ListedMember) bool {
 	return slices.ContainsFunc(m.PeerURLs, func(url string) bool { return slices.Contains(old.PeerURLs, url) })
 }
