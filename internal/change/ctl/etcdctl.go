@@ -47,8 +47,15 @@ func RunAsEtcdctl() {
 		os.Args = slices.Insert(os.Args, 1, strings.Split(flags, settingsSeparator)...)
 		_ = os.Unsetenv(settingsVariable)
 	}
+
+	serverName := os.Getenv(serverNameVariable)
+	if serverName != "" {
+		acceptServerName(serverName)
+		_ = os.Unsetenv(serverNameVariable)
+	}
+
 	_ = os.Unsetenv(VariablePrefix + "API") // most scripts set ETCDCTL_API, which makes etcdctl 3.6 and later warn
-	explainFailures(os.Args[1:], os.Stderr)
+	explainFailures(os.Args[1:], serverName, os.Stderr)
 	ctlv3.MustStart()
 	os.Exit(cli.ExitOK)
 }
@@ -61,8 +68,7 @@ func (t *target) runInEtcdctl(ctx context.Context, args []string, stdout, stderr
 	flags, environ := flagsOverridingEnv(args), os.Environ()
 	if t.hasNoConfig(environ) {
 		t.suggestLocalForEtcdctl(ctx, args)
-		warnAboutServerName(stderr, t.serverName)
-		return etcdctl(ctx, etcdctlEnv(environ, nil, flags), args, t.stdin, stdout, stderr)
+		return etcdctl(ctx, withServerName(etcdctlEnv(environ, nil, flags), t.serverName), args, t.stdin, stdout, stderr)
 	}
 
 	t.hasEtcdctlEndpoints = slices.Contains(flags, "endpoints")
@@ -77,21 +83,15 @@ func (t *target) runInEtcdctl(ctx context.Context, args []string, stdout, stderr
 		}
 	}
 
-	settings, err := etcdctlSettings(config.WithoutAliases(c, false))
+	settings, err := etcdctlSettings(c)
 	if err != nil {
 		return cli.Fail(stderr, err)
 	}
 	if timeout := c.RaisedDialTimeout(); timeout != "" && os.Getenv(variableForFlag("dial-timeout")) == "" {
 		settings["dial-timeout"] = timeout
 	}
-	warnAboutServerName(stderr, cmp.Or(t.serverName, c.TLS.ServerName))
-	return etcdctl(ctx, etcdctlEnv(environ, settings, flags), args, t.stdin, stdout, stderr)
-}
-
-func warnAboutServerName(stderr io.Writer, name string) {
-	if name != "" {
-		fmt.Fprintln(stderr, "etcd-monitor: etcdctl does not support tls.server_name: the certificate must be valid for the endpoint's host")
-	}
+	serverName := cmp.Or(t.serverName, config.ServerName(c, cmp.Or(c.Endpoints...)))
+	return etcdctl(ctx, withServerName(etcdctlEnv(environ, settings, flags), serverName), args, t.stdin, stdout, stderr)
 }
 
 // suggestLocalForEtcdctl suggests --local, if appropriate, before an etcdctl command connects to etcd. It

@@ -66,11 +66,11 @@ func (c connectionCheck) timeoutReasons(message string) []string {
 }
 
 // explainFailures installs a failureExplainer if the etcdctl command in args needs a connection to etcd.
-func explainFailures(args []string, stderr io.Writer) {
+func explainFailures(args []string, serverName string, stderr io.Writer) {
 	if !needsEtcd(args) {
 		return
 	}
-	e := &failureExplainer{stderr: stderr, check: sync.OnceValue(func() connectionCheck { return checkEndpoints(args) })}
+	e := &failureExplainer{stderr: stderr, check: sync.OnceValue(func() connectionCheck { return checkEndpoints(args, serverName) })}
 
 	if err := etcd.RedirectClientLog(e); err != nil {
 		fmt.Fprintf(stderr, "%sfailed connections will not be explained: %s\n", cli.WarningPrefix, err)
@@ -117,11 +117,12 @@ func (e *failureExplainer) explain(reasons ...string) {
 
 // checkEndpoints makes a test connection to each endpoint of an etcdctl command line, without sending a
 // password. It reports no failure for invalid settings, because etcdctl reports them itself.
-func checkEndpoints(args []string) connectionCheck {
+func checkEndpoints(args []string, serverName string) connectionCheck {
 	t, err := parseConnectionFlags(args)
 	if err != nil {
 		return connectionCheck{}
 	}
+	t.serverName = serverName
 
 	timeout := cmp.Or(t.dialTimeout, etcdctlDialTimeout)
 	timeout = min(timeout, cmp.Or(t.commandTimeout, timeout))
