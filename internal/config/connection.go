@@ -155,7 +155,11 @@ type connectionFlag struct {
 	value func(Cluster) string
 }
 
-const skipVerifyFlag = "insecure-skip-tls-verify"
+const (
+	serverNameFlag = "tls-server-name"
+	userFlag       = "user"
+	skipVerifyFlag = "insecure-skip-tls-verify"
+)
 
 var connectionFlags = []connectionFlag{
 	{"platform", []string{"platform"}, func(c Cluster) string { return string(c.Site.Name) }},
@@ -163,8 +167,8 @@ var connectionFlags = []connectionFlag{
 	{"cacert", []string{"tls.ca_file"}, func(c Cluster) string { return c.TLS.CAFile }},
 	{"cert", []string{"tls.cert_file"}, func(c Cluster) string { return c.TLS.CertFile }},
 	{"key", []string{"tls.key_file"}, func(c Cluster) string { return c.TLS.KeyFile }},
-	{"tls-server-name", []string{"tls.server_name"}, func(c Cluster) string { return c.TLS.ServerName }},
-	{"user", []string{"auth.username"}, func(c Cluster) string { return c.Auth.Username }},
+	{serverNameFlag, []string{"tls.server_name"}, func(c Cluster) string { return c.TLS.ServerName }},
+	{userFlag, []string{"auth.username"}, func(c Cluster) string { return c.Auth.Username }},
 	{skipVerifyFlag, []string{"tls.insecure_skip_verify"}, func(c Cluster) string { return trueOrEmpty(c.TLS.InsecureSkipVerify) }},
 	{"dial-timeout", []string{"dial_timeout"}, Cluster.RaisedDialTimeout},
 }

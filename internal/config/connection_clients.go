@@ -10,11 +10,30 @@ import (
 
 // Diagnose returns an `etcd-monitor diagnose` command.
 func (c Connection) Diagnose() string {
-	words := []string{"etcd-monitor diagnose", flagWord("endpoints", c.endpoints())}
-	for _, file := range c.tlsFiles() {
-		words = append(words, flagWord(file.flag, file.path))
+	c.local = false // diagnose looks for a local member unasked.
+
+	words := append([]string{"etcd-monitor diagnose"}, c.selection()...)
+	for _, flag := range c.flags() {
+		switch flag.name {
+		case userFlag:
+			words = append(words, c.loginOfDiagnose()...)
+		case skipVerifyFlag:
+			words = append(words, "--"+skipVerifyFlag)
+		default:
+			words = append(words, flagWord(flag.name, flag.value(c.settings)))
+		}
 	}
 	return strings.Join(words, " ")
+}
+
+// loginOfDiagnose returns the flags for the login. diagnose does not ask for a password, so without a file it takes
+// the whole login from the variables.
+func (c Connection) loginOfDiagnose() []string {
+	auth := c.settings.Auth
+	if auth.PasswordFile == "" {
+		return nil
+	}
+	return []string{flagWord("username", auth.Username), flagWord("password-file", auth.PasswordFile)}
 }
 
 // EtcdctlExports returns the commands that export etcdctl's variables. A later command that needs a different
@@ -36,6 +55,10 @@ func (c Connection) EtcdctlExports() []string {
 // Etcdctl returns the beginning of an etcdctl command that follows [Connection.EtcdctlExports]. It uses the
 // credentials for operations, because the monitoring user usually lacks the root role.
 func (c Connection) Etcdctl() string {
+	if c.needsServerName() {
+		return c.Ctl() + " raw"
+	}
+
 	words := []string{etcdctlVariable("endpoints", c.endpoints())}
 
 	o := c.settings.Operations
@@ -49,6 +72,20 @@ func (c Connection) Etcdctl() string {
 		words = append(words, "ETCDCTL_USER=") // A user name would override the name in the certificate.
 	}
 	return strings.Join(append(words, "etcdctl"), " ")
+}
+
+// EtcdctlFunction returns the definition of a shell function that takes the place of etcdctl, or "" if etcdctl
+// can connect itself.
+func (c Connection) EtcdctlFunction() string {
+	if !c.needsServerName() {
+		return ""
+	}
+	return "etcdctl() { etcd-monitor ctl " + flagWord(serverNameFlag, c.settings.TLS.ServerName) + ` raw "$@"; }`
+}
+
+// needsServerName reports whether certificates are verified for tls.server_name, which only ctl's etcdctl can do.
+func (c Connection) needsServerName() bool {
+	return c.settings.TLS.ServerName != "" && !c.settings.TLS.InsecureSkipVerify
 }
 
 // Anonymous holds the beginnings of commands that query one URL without a login, which would need a quorum.
@@ -65,13 +102,19 @@ func (c Connection) Anonymous() Anonymous {
 		files += " --" + file.flag + " " + display.ShellQuote(file.path)
 	}
 
-	curl := `curl -gsf -m 3 --noproxy '*' "$1/metrics"` + files
+	url, ctl := `"$1/metrics"`, "etcd-monitor ctl"
+	if name := c.settings.TLS.ServerName; name != "" {
+		url = `--connect-to "::${1#*://}" "${1%%:*}://"` + display.ShellQuote(name) + "/metrics"
+		ctl += " " + flagWord(serverNameFlag, name)
+	}
+
+	curl := "curl -gsf -m 3 --noproxy '*' " + url + files
 	flags := ` --endpoints="$1"` + files
 	if c.settings.TLS.InsecureSkipVerify {
 		curl += " --insecure"
 		flags += " --" + skipVerifyFlag
 	}
-	return Anonymous{Curl: curl, Ctl: "etcd-monitor ctl" + flags, Etcdctl: "etcdctl" + flags}
+	return Anonymous{Curl: curl, Ctl: ctl + flags, Etcdctl: "etcdctl" + flags}
 }
 
 // tlsFile is a file for which ctl, diagnose, etcdctl and curl have the same flag.

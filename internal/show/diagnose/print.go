@@ -112,11 +112,12 @@ func (r Report) withEnvironment(steps []display.Step) []display.Step {
 		return steps
 	}
 
-	text := "For etcdctl, set these variables first:"
-	if r.needsServerName {
-		text = "etcdctl does not support tls.server_name, so give it endpoints for which the certificate is valid. " + text
+	step := display.Do("For etcdctl, set these variables first:", r.Environment...)
+	if r.etcdctlFunction != "" {
+		step.Text = "For etcdctl, set these variables first. It cannot verify a server name, so the function runs ctl's own copy instead:"
+		step.Commands = append(slices.Clip(step.Commands), r.etcdctlFunction)
 	}
-	return slices.Insert(slices.Clone(steps), i, display.Do(text, r.Environment...))
+	return slices.Insert(slices.Clone(steps), i, step)
 }
 
 func (r Report) remarkSection(remarks []check.Finding) display.Section {

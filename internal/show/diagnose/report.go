@@ -72,7 +72,7 @@ type Report struct {
 
 	RequestLatency []RequestLatency `json:"request_latency"` // only for members that measure it
 
-	needsServerName bool      // etcd's certificate is verified against tls.server_name, which etcdctl cannot do
+	etcdctlFunction string    // see [config.Connection.EtcdctlFunction]
 	Exporter        *Exporter `json:"exporter,omitempty"`
 
 	starts map[string]time.Time // when each member's process started, by label
@@ -105,13 +105,14 @@ type Data struct {
 func New(in Input) Report {
 	v, e := &in.View, in.View.Evidence(in.Now)
 	check.SetConnection(e, in.Connection)
+	etcdctl := in.Connection.With(in.Config)
 
 	r := Report{
 		Cluster: v.Verdict.Cluster, Time: in.Now.UTC().Truncate(time.Second),
 		BlindSpots: BlindSpotsOf(v), Members: []Member{}, Clients: ClientsOf(v), APIServers: e.APIServers(), RequestLatency: RequestLatenciesOf(v),
 		Unreachable: unreachableOf(&v.Verdict), Certificates: certificatesOf(v), Backups: BackupLocationOf(v),
-		Upgrades: UpgradesOf(e), VersionsAsOf: check.ReleasesAsOf, Data: dataComparisonOf(in), Environment: in.Connection.With(in.Config).EtcdctlExports(),
-		needsServerName: in.Config.TLS.ServerName != "" && !in.Config.TLS.InsecureSkipVerify,
+		Upgrades: UpgradesOf(e), VersionsAsOf: check.ReleasesAsOf, Data: dataComparisonOf(in), Environment: etcdctl.EtcdctlExports(),
+		etcdctlFunction: etcdctl.EtcdctlFunction(),
 	}
 	if in.Host != nil {
 		r.Host = hostOf(in)
