@@ -62,14 +62,11 @@ func addSettings(cmd *kingpin.CmdClause, sections ...string) *settings {
 
 // load reads the configuration file and applies flags and environment variables.
 func (s *settings) load(ctx context.Context, loader cli.Loader) (*config.File, []config.Warning, error) {
-	o := config.Overrides{Flags: map[string]string{}, LookupEnv: os.LookupEnv}
+	o := config.Overrides{Flags: map[string]string{}, LookupEnv: s.lookupEnv}
 	for _, f := range s.flags {
 		if f.Given {
 			o.Flags[f.Name] = f.Text
 		}
-	}
-	if s.offline && s.file == "" {
-		o.LookupEnv = s.lookupFlagEnv
 	}
 	if s.collectors != nil {
 		o.Collectors = s.collectors()
@@ -100,9 +97,11 @@ func addOfflineSettings(cmd *kingpin.CmdClause, sections ...string) *settings {
 	return s
 }
 
-// lookupFlagEnv is like os.LookupEnv, but only sees the environment variables for this command's flags.
-func (s *settings) lookupFlagEnv(name string) (string, bool) {
-	if !slices.ContainsFunc(s.flags, func(f *cli.KeyFlag) bool { return f.EnvVar == name }) {
+// lookupEnv is like os.LookupEnv, but hides the variables that do not apply to this command.
+func (s *settings) lookupEnv(name string) (string, bool) {
+	hasFlag := slices.ContainsFunc(s.flags, func(f *cli.KeyFlag) bool { return f.EnvVar == name })
+	isUnrelated := s.offline && s.file == "" && !hasFlag
+	if isUnrelated || s.local && name == cli.OverriddenByLocal {
 		return "", false
 	}
 	return os.LookupEnv(name)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -19,6 +20,10 @@ import (
 const LocalHelp = "Use the etcd on this host. Its endpoint, certificates and platform are detected from its unit, manifest or process, " +
 	"which usually requires root."
 
+// OverriddenByLocal is the variable that a command must hide from the configuration if --local is given. It is often
+// set for a whole shell, and our own steps export it for etcdctl before they run ctl --local.
+const OverriddenByLocal = "ETCDCTL_ENDPOINTS"
+
 // Local implements --local. It returns the configuration with its clusters replaced by those that have a
 // member on this host, and a one-line summary of what was found.
 func Local(ctx context.Context, file *config.File) (_ *config.File, found string, _ error) {
@@ -29,7 +34,7 @@ func Local(ctx context.Context, file *config.File) (_ *config.File, found string
 // LocalMembers is like Local, but also returns one local member of each cluster, keyed by cluster name.
 func LocalMembers(ctx context.Context, file *config.File) (_ *config.File, _ map[string]*host.Member, found string, _ error) {
 	if file.HasExplicitEndpoints() {
-		return nil, nil, "", UsageError(errors.New("--local cannot be combined with endpoints from a flag, an environment variable or the configuration"))
+		return nil, nil, "", UsageError(errors.New("--local cannot be combined with endpoints from a flag, an ETCD_MONITOR_* variable or the configuration"))
 	}
 
 	here := local.Look(ctx)
@@ -56,6 +61,10 @@ func LocalMembers(ctx context.Context, file *config.File) (_ *config.File, _ map
 			return nil, nil, "", fmt.Errorf("--local: no systemd unit or manifest was found for %s: to connect to it anyway, use --endpoints=%s", m.Describe(), m.Connection.Endpoint)
 		}
 		found = strings.TrimSpace(found + " " + h.Summary(clusters[i]) + Doubts(h))
+	}
+
+	if os.Getenv(OverriddenByLocal) != "" {
+		found += " --local overrides " + OverriddenByLocal + "."
 	}
 	return file.WithClusters(clusters), members, found, nil
 }

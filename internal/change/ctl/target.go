@@ -197,6 +197,8 @@ func (t *target) lookupEnv(name string) (string, bool) {
 	switch {
 	case strings.HasPrefix(name, VariablePrefix) && t.hasNoConfig(os.Environ()), name == "ETCDCTL_USER" && t.user != "":
 		return "", false
+	case name == cli.OverriddenByLocal && t.local:
+		return "", false
 	case name == "ETCDCTL_PASSWORD" && t.password != "":
 		return t.password, true
 	}
