@@ -19,7 +19,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
-	"github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/logs"
 	"github.com/etcd-monitor/etcd-monitor/internal/run/app"
@@ -81,6 +80,7 @@ func (f *diagnoseFlags) run(ctx context.Context, stdout, stderr io.Writer) error
 		return cli.ExplainMissingConfig(err, f.settings.file, f.cluster)
 	}
 
+	connections := f.settings.connections(file)
 	file, hosts := f.settings.discoverLocalClusters(ctx, file)
 	logEvidence, err := f.readLogs(ctx, file, stderr)
 	if err != nil {
@@ -99,7 +99,7 @@ func (f *diagnoseFlags) run(ctx context.Context, stdout, stderr io.Writer) error
 	awaitExporter := f.askExporter(ctx, file, monitor)
 	defer awaitExporter()
 
-	reports, err := f.observe(ctx, reporter{monitor: monitor, settings: f.settings, logEvidence: logEvidence, observedSince: observedSince, hosts: hosts})
+	reports, err := f.observe(ctx, reporter{monitor: monitor, connections: connections, logEvidence: logEvidence, observedSince: observedSince, hosts: hosts})
 	if err != nil {
 		return err
 	}
@@ -171,16 +171,6 @@ func (f *diagnoseFlags) readLogs(ctx context.Context, file *config.File, stderr 
 
 	report, err := readLogs(ctx, logs.New(time.Now()), f.logFiles, stderr)
 	return report.Evidence, err
-}
-
-// connection returns how suggested commands reach the cluster. It prefers --config.file, because the file may
-// contain operations credentials. If there is no file, or if flags override the file's connection settings, it uses
-// connection flags instead.
-func (s *settings) connection(c config.Cluster) config.Connection {
-	if s.file == "" || s.overridesConnection() {
-		return config.ConnectByFlags(c)
-	}
-	return config.ConnectByFile(s.file, c)
 }
 
 // unusedThresholds returns the threshold flags that have no effect on the diagnose and top commands.
@@ -268,7 +258,7 @@ func startFleet(
 // reporter builds diagnostic reports from cluster views, logs and host information.
 type reporter struct {
 	monitor       *fleet.Fleet
-	settings      *settings
+	connections   map[string]config.Connection
 	logEvidence   check.Logs
 	observedSince time.Time // when we started sending requests
 	// hosts maps each cluster name to what was found on this host. It is nil if the host was not inspected.
@@ -287,10 +277,10 @@ func (r reporter) reports(ctx context.Context, views []fleet.View) []diagnose.Re
 	reports := make([]diagnose.Report, len(views))
 	for i, v := range views {
 		name := v.Verdict.Cluster
-		singleMember := len(v.Verdict.List) == 1 || !configs[name].DiscoverMembers
-		printable := host.PrintableConfig(config.WithoutAliases(configs[name], singleMember))
+		printable := printableSettings(configs[name], &v.Verdict)
 		in := diagnose.Input{
-			View: v, Config: printable, Connection: r.settings.connection(printable), Compared: r.hashErrors != nil, HashFailure: r.hashErrors[name], Logs: r.logEvidence,
+			View: v, Config: printable, Connection: r.connections[name].With(printable),
+			Compared: r.hashErrors != nil, HashFailure: r.hashErrors[name], Logs: r.logEvidence,
 		}
 
 		if h := r.hosts[name]; h != nil {
@@ -300,14 +290,7 @@ func (r reporter) reports(ctx context.Context, views []fleet.View) []diagnose.Re
 			in.UnlistedPeers = h.askUnlistedPeers(ctx, configs[name], &v.Verdict)
 			in.OtherPeers = h.askOtherPeers(ctx, configs[name], &v.Verdict)
 			in.Host, in.Logs = h.Host, h.logs
-			if h.discovered {
-				in.Connection = config.ConnectByFlags(in.Config)
-			} else if h.connection != nil {
-				in.Connection = *h.connection
-			}
-			if h.suggestsLocal(&v.Verdict) {
-				in.Connection = in.Connection.NamedLocally(h.localName).Local()
-			}
+			in.Connection = h.connection(printable, &v.Verdict)
 
 			// The printed variables must not turn off the verification in a shell from which a password will be sent.
 			if h.acceptsAutoTLS && slices.ContainsFunc(v.Health.Findings, needsLogin) {

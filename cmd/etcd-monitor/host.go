@@ -21,8 +21,8 @@ type localCluster struct {
 	// discovered is true if the endpoints were read from a local member's settings. It is false if the default
 	// endpoint is used.
 	discovered bool
-	// connection is how the commands that a report suggests reach the default endpoint.
-	connection *config.Connection
+	// configured is how commands reach the cluster without anything that was found on this host.
+	configured config.Connection
 	// localCtlWorks is true if "ctl --local" would select this cluster, given localName.
 	localCtlWorks    bool
 	localName        string     // the value of --cluster, if the host has several
@@ -40,6 +40,7 @@ func (s *settings) discoverLocalClusters(ctx context.Context, file *config.File)
 		return file, nil
 	}
 	base, localHost := file.Clusters()[0], local.Look(ctx)
+	configured := s.connections(file)[base.Name]
 
 	// Prefer the default endpoint if it responds, because existing scripts rely on that.
 	hosts, defaultMember := cli.Clusters(ctx, localHost), localHost.MemberAt(host.DefaultSocket)
@@ -50,25 +51,20 @@ func (s *settings) discoverLocalClusters(ctx context.Context, file *config.File)
 			base.Site = defaultMember.Site
 		}
 
-		h := &localCluster{Host: defaultHost, connection: new(s.connection(base))}
+		h := &localCluster{Host: defaultHost, configured: configured.With(config.WithAbsolutePaths(base))}
 		if defaultMember != nil { // Use the member's certificates, because its peers may require TLS.
-			// If the member runs in a container, omit its certificates from suggested commands, because their paths
-			// are valid only in this process.
 			base = h.acceptAutoTLS(defaultMember.WithTLS(base), base)
-			if !defaultMember.InContainer {
-				h.connection = new(s.connection(base))
-			}
 		}
 		h.localCtlWorks = len(hosts) == 1 && slices.Contains(hosts[0].Members, defaultMember) && s.file == "" && !s.overridesConnection()
 		return file.WithClusters([]config.Cluster{base}), map[string]*localCluster{base.Name: h}
 	}
 	if len(hosts) == 0 {
-		return file, map[string]*localCluster{base.Name: {Host: localHost.With(nil)}}
+		return file, map[string]*localCluster{base.Name: {Host: localHost.With(nil), configured: configured}}
 	}
 
 	clusters, byName := host.ClusterConfigs(hosts, base), map[string]*localCluster{}
 	for i, c := range clusters {
-		h := &localCluster{Host: hosts[i], discovered: true}
+		h := &localCluster{Host: hosts[i], discovered: true, configured: configured}
 		c = h.acceptAutoTLS(c, base)
 		c.Endpoints = h.withPeersInSettings(ctx, c)
 		clusters[i] = c
@@ -130,14 +126,6 @@ func (h *localCluster) vantage() cluster.Vantage {
 // unverified reports whether the member's process runs in a container, or belongs to another user and is not
 // described by any trusted file.
 func (h *localCluster) unverified() bool { return h.Members[0].Foreign || h.Members[0].InContainer }
-
-// suggestsLocal reports whether the ctl commands in a report should use --local.
-func (h *localCluster) suggestsLocal(v *cluster.Verdict) bool {
-	// Recovering from a lost quorum requires the member's systemd unit and file paths, which ctl only gets with
-	// --local.
-	mayNeedRecovery := h.vantage() == cluster.OnDefaultMemberHost && !cluster.IsTrue(v.HasQuorum) && len(v.List) > 1
-	return h.localCtlWorks && (h.discovered || mayNeedRecovery)
-}
 
 // askUnlistedPeers looks for other parts of the cluster. A member that was restored on its own has no peers in
 // its member list, so only its settings lead to them.

@@ -29,6 +29,8 @@ func addTop(a *kingpin.Application) command {
 			return err
 		}
 
+		connections := s.connections(file)
+
 		// Inspect the host only to find out how to connect. Findings about the host are not displayed, because they
 		// would never be refreshed.
 		file, hosts := s.discoverLocalClusters(ctx, file)
@@ -52,7 +54,7 @@ func addTop(a *kingpin.Application) command {
 		}
 		defer monitor.Stop()
 		return top.Run(ctx, func(ctx context.Context) []diagnose.Report {
-			return reporter{monitor: monitor, settings: s}.reports(ctx, monitor.Recent(ctx, time.Second))
+			return reporter{monitor: monitor, connections: connections}.reports(ctx, monitor.Recent(ctx, time.Second))
 		})
 	}}
 }

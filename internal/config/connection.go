@@ -15,13 +15,15 @@ type Connection struct {
 	settings Cluster // what reaches the cluster
 
 	file       string   // the configuration file, or "" if flags carry all settings
-	inFile     Cluster  // the settings that the file is known to give
+	given      Cluster  // the settings from the file and the overrides, before any were found on a host
 	name       string   // the value of --cluster that selects the cluster in the file
 	overridden []string // the flags whose values the user has given outside the file
 
 	local     bool   // ctl finds the cluster on the host where it runs
 	localName string // the value of --cluster that selects the cluster on that host
 	asMonitor bool   // ctl uses the monitor's login, although the file may have one for operations
+
+	isLoginInVariable bool // ETCDCTL_USER holds the password as well as the name
 }
 
 // ConnectByFlags returns a connection that needs no configuration file.
@@ -30,28 +32,61 @@ func ConnectByFlags(c Cluster) Connection { return Connection{settings: c} }
 // ConnectByFile returns a connection that passes the configuration file, which may contain logins that flags cannot
 // replace. It repeats the flags of ctl that are named in overridden.
 func ConnectByFile(file string, c Cluster, overridden ...string) Connection {
-	return Connection{settings: c, file: file, inFile: c, name: c.Name, overridden: overridden}
+	return Connection{settings: c, file: file, given: c, name: c.Name, overridden: overridden}
 }
 
 // Connection returns the connection to one of the configured clusters. It works in another directory and
 // environment, so it repeats what flags and variables have overridden.
 func (f *File) Connection(c Cluster) Connection {
-	d := f.c.doc
-	path, err := filepath.Abs(d.file)
-	if d.file == "" || err != nil || f.c.clustersReplaced {
+	if f.c.clustersReplaced {
 		return ConnectByFlags(c)
 	}
 
-	connection := ConnectByFile(path, c)
-	if d.isOverridden("name") {
+	d := f.c.doc
+	connection := ConnectByFile(absolute(d.file), c)
+	if d.file == "" || d.isOverridden("name") {
 		connection.name = ""
 	}
 	for _, flag := range connectionFlags {
-		if slices.ContainsFunc(flag.keys, d.isOverridden) {
+		if slices.ContainsFunc(flag.keys, d.isOverridden) && !isReplacedForOperations(c, flag.name) {
 			connection.overridden = append(connection.overridden, flag.name)
 		}
 	}
+
+	connection.isLoginInVariable = d.settings["etcd.auth.password"].origin.Name == "ETCDCTL_USER"
 	return connection
+}
+
+// isReplacedForOperations reports whether ctl takes a flag's value from the credentials for operations. The monitor's
+// value would override them.
+func isReplacedForOperations(c Cluster, flag string) bool {
+	o := c.Operations
+	switch flag {
+	case "cert", "key":
+		return o.Enabled && o.CertFile != ""
+	case userFlag:
+		return o.Enabled && (o.CertFile != "" || o.Username != "")
+	}
+	return false
+}
+
+// absolute returns a path that works in any directory, or the path itself if that is impossible.
+func absolute(path string) string {
+	if resolved, err := filepath.Abs(path); path != "" && err == nil {
+		return resolved
+	}
+	return path
+}
+
+// WithAbsolutePaths returns c for commands that may run in another directory.
+func WithAbsolutePaths(c Cluster) Cluster {
+	for _, file := range []*string{
+		&c.TLS.CAFile, &c.TLS.CertFile, &c.TLS.KeyFile, &c.Auth.PasswordFile,
+		&c.Operations.CertFile, &c.Operations.KeyFile, &c.Operations.PasswordFile,
+	} {
+		*file = absolute(*file)
+	}
+	return c
 }
 
 // isOverridden reports whether a printed command has to repeat the value of a cluster's key.
@@ -66,6 +101,9 @@ func (d *document) isOverridden(key string) bool {
 // With returns the connection with other settings, such as those that were found on a member's host.
 func (c Connection) With(settings Cluster) Connection {
 	c.settings, c.local = settings, false
+	if isLookedUp := settings.DNSSRV != "" || settings.TargetsFile != ""; isLookedUp {
+		c.given.Endpoints = settings.Endpoints // The command looks them up again.
+	}
 	return c
 }
 
@@ -76,7 +114,7 @@ func (c Connection) At(endpoints ...string) Connection {
 	}
 
 	c.settings.Endpoints, c.local = endpoints, false
-	c.inFile.Endpoints = nil // The file may list more endpoints by the time that the command runs.
+	c.given.Endpoints = nil // They are passed even if the file has the same ones now.
 	return c
 }
 
@@ -113,7 +151,9 @@ func (c Connection) Ctl() string {
 	for _, flag := range c.flags() {
 		words = append(words, flagWord(flag.name, flag.value(c.settings)))
 	}
-	if c.local && c.settings.TLS.InsecureSkipVerify { // ctl does not accept the certificates of --auto-tls unasked.
+
+	usesAutoTLS := c.settings.TLS.InsecureSkipVerify && !c.given.TLS.InsecureSkipVerify
+	if c.local && usesAutoTLS { // ctl does not accept such certificates unasked.
 		words = append(words, "--"+skipVerifyFlag)
 	}
 	return strings.Join(words, " ")
@@ -138,7 +178,7 @@ func (c Connection) selection() (words []string) {
 func (c Connection) flags() (needed []connectionFlag) {
 	for _, flag := range connectionFlags {
 		value := flag.value(c.settings)
-		isKnown := c.local || c.file != "" && value == flag.value(c.inFile)
+		isKnown := c.local || c.file != "" && value == flag.value(c.given)
 		if value != "" && (!isKnown || slices.Contains(c.overridden, flag.name)) {
 			needed = append(needed, flag)
 		}
@@ -163,12 +203,12 @@ const (
 
 var connectionFlags = []connectionFlag{
 	{"platform", []string{"platform"}, func(c Cluster) string { return string(c.Site.Name) }},
-	{"endpoints", []string{"endpoints"}, func(c Cluster) string { return strings.Join(c.Endpoints, ",") }},
+	{"endpoints", []string{"endpoints", "dns_srv", "file"}, func(c Cluster) string { return strings.Join(c.Endpoints, ",") }},
 	{"cacert", []string{"tls.ca_file"}, func(c Cluster) string { return c.TLS.CAFile }},
 	{"cert", []string{"tls.cert_file"}, func(c Cluster) string { return c.TLS.CertFile }},
 	{"key", []string{"tls.key_file"}, func(c Cluster) string { return c.TLS.KeyFile }},
 	{serverNameFlag, []string{"tls.server_name"}, func(c Cluster) string { return c.TLS.ServerName }},
-	{userFlag, []string{"auth.username"}, func(c Cluster) string { return c.Auth.Username }},
+	{userFlag, []string{"auth.username", "auth.password_file"}, func(c Cluster) string { return c.Auth.Username }},
 	{skipVerifyFlag, []string{"tls.insecure_skip_verify"}, func(c Cluster) string { return trueOrEmpty(c.TLS.InsecureSkipVerify) }},
 	{"dial-timeout", []string{"dial_timeout"}, Cluster.RaisedDialTimeout},
 }

@@ -43,9 +43,14 @@ func (c Connection) EtcdctlExports() []string {
 	for _, file := range c.tlsFiles() {
 		exports = append(exports, "export "+etcdctlVariable(file.flag, file.path))
 	}
-	if user := c.settings.Auth.Username; user != "" {
-		exports = append(exports, "export "+etcdctlVariable("user", user))
+
+	switch user := c.settings.Auth.Username; {
+	case c.isLoginInVariable: // The name alone would replace the password.
+		exports = append(exports, `[ -n "${ETCDCTL_USER-}" ] || export `+etcdctlVariable(userFlag, user))
+	case user != "":
+		exports = append(exports, "export "+etcdctlVariable(userFlag, user))
 	}
+
 	if c.settings.TLS.InsecureSkipVerify {
 		exports = append(exports, "export "+etcdctlVariable(skipVerifyFlag, "true"))
 	}
@@ -61,17 +66,23 @@ func (c Connection) Etcdctl() string {
 
 	words := []string{etcdctlVariable("endpoints", c.endpoints())}
 
-	o := c.settings.Operations
+	o, auth := c.settings.Operations, c.settings.Auth
 	if o.Enabled && o.CertFile != "" {
 		words = append(words, etcdctlVariable("cert", o.CertFile), etcdctlVariable("key", o.KeyFile))
 	}
 	switch {
 	case o.Enabled && o.Username != "":
-		words = append(words, etcdctlVariable("user", o.Username), `ETCDCTL_PASSWORD="$(cat `+display.ShellQuote(o.PasswordFile)+`)"`)
-	case o.Enabled && c.settings.Auth.Username != "":
+		words = append(words, etcdctlLogin(o.Username, o.PasswordFile))
+	case o.Enabled && auth.Username != "":
 		words = append(words, "ETCDCTL_USER=") // A user name would override the name in the certificate.
+	case auth.Username == "root" && auth.PasswordFile != "":
+		words = append(words, etcdctlLogin(auth.Username, auth.PasswordFile))
 	}
 	return strings.Join(append(words, "etcdctl"), " ")
+}
+
+func etcdctlLogin(user, passwordFile string) string {
+	return etcdctlVariable(userFlag, user) + ` ETCDCTL_PASSWORD="$(cat ` + display.ShellQuote(passwordFile) + `)"`
 }
 
 // EtcdctlFunction returns the definition of a shell function that takes the place of etcdctl, or "" if etcdctl
