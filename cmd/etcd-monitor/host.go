@@ -55,7 +55,12 @@ func (s *settings) discoverLocalClusters(ctx context.Context, file *config.File)
 		if defaultMember != nil { // Use the member's certificates, because its peers may require TLS.
 			base = h.acceptAutoTLS(defaultMember.WithTLS(base), base)
 		}
-		h.localCtlWorks = len(hosts) == 1 && slices.Contains(hosts[0].Members, defaultMember) && s.file == "" && !s.overridesConnection()
+
+		at := slices.IndexFunc(hosts, func(other *host.Host) bool { return slices.Contains(other.Members, defaultMember) })
+		if at >= 0 && len(hosts) > 1 {
+			h.localName = host.ClusterConfigs(hosts, base)[at].Name
+		}
+		h.localCtlWorks = at >= 0 && len(hosts) == 1 && s.file == "" && !s.overridesConnection()
 		return file.WithClusters([]config.Cluster{base}), map[string]*localCluster{base.Name: h}
 	}
 	if len(hosts) == 0 {

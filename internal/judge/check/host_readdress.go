@@ -124,7 +124,7 @@ func (in *inspection) editAndRestart(edit string, update []string) []display.Ste
 		return singleStep(edit+" Then update the member list, for which the other members need a quorum:", update...)
 	}
 
-	responds := platform.RetryLoop("etcd-monitor ctl --local member list")
+	responds := platform.RetryLoop(in.localCtl + " member list")
 	return singleStep(edit+" Then "+verb+" the member and, once it is responding, update the member list:", slices.Concat(start, []string{responds}, update)...)
 }
 
@@ -147,7 +147,7 @@ func (in *inspection) updateMemberList(change urlChange) []string {
 }
 
 func (in *inspection) updateCommand(urls string) string {
-	return "etcd-monitor ctl --local member update " + in.identity.Entry.ID.String() + " --peer-urls=" + display.ShellQuote(urls)
+	return in.localCtl + " member update " + in.identity.Entry.ID.String() + " --peer-urls=" + display.ShellQuote(urls)
 }
 
 // certificatesToReissue returns a sentence for each certificate that does not cover a new advertised address,

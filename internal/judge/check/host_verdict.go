@@ -31,6 +31,7 @@ type inspection struct {
 	identity  host.Identity
 	ownLabel  string
 	localHost *host.Host
+	localCtl  string // the beginning of a ctl command that finds the member even after its addresses have changed
 	now       time.Time
 	flaws     []flaw
 	shortages []flaw // of disk space while the member runs, which unlike its other flaws decide the health
