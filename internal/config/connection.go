@@ -135,9 +135,9 @@ func (c Connection) Local() Connection {
 // IsLocal reports whether the connection depends on the member of the host where the command runs.
 func (c Connection) IsLocal() bool { return c.local }
 
-// AsMonitor returns the connection with the monitor's login instead of the one for operations.
-func (c Connection) AsMonitor() Connection {
-	c.asMonitor = true
+// AsMonitor sets whether ctl uses the monitor's login instead of the one for operations.
+func (c Connection) AsMonitor(is bool) Connection {
+	c.asMonitor = is
 	return c
 }
 

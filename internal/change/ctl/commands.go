@@ -74,7 +74,7 @@ func commands() []command {
 			example: "etcd-monitor ctl snapshot diff /backups/monday.db /backups/friday.db --keys --prefix=/registry/secrets/",
 		},
 		{
-			name: "snapshot restore", help: snapshotRestoreHelp, add: addSnapshotRestore, offline: true, printsScript: true,
+			name: "snapshot restore", help: snapshotRestoreHelp, add: addSnapshotRestore, printsScript: true,
 			example: "etcd-monitor ctl snapshot restore /backups/east.db",
 		},
 		{

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/alecthomas/kingpin/v2"
@@ -62,6 +63,11 @@ func (s *snapshotRestore) run(ctx context.Context, site platform.Site, stdout, s
 	if s.members, err = parseInitialCluster(s.initialCluster); err != nil {
 		return err
 	}
+
+	named, isNamed := s.namedCluster(ctx)
+	usesConnection := isNamed && s.target.output != "json"
+	s.target.Warn(stderr, unusedConnectionFlags(!usesConnection), unprintedFlags(usesConnection))
+
 	r, err := s.plan(ctx, stderr)
 	if err != nil {
 		return err
@@ -95,7 +101,9 @@ func (s *snapshotRestore) run(ctx context.Context, site platform.Site, stdout, s
 		return json.NewEncoder(stdout).Encode(byMember)
 	}
 
-	r.Ctl = s.configuredCtlPrefix(ctx, r.Members)
+	if isNamed {
+		r.Ctl = s.ctlAfter(named, r.Members)
+	}
 	steps, err := restoreSteps(site, r)
 	if err != nil {
 		return err
@@ -111,20 +119,34 @@ func (s *snapshotRestore) run(ctx context.Context, site platform.Site, stdout, s
 	return err
 }
 
-// configuredCtlPrefix returns the ctl command prefix for the cluster in the configuration file, or "" if there is
-// no such cluster. The prefix ensures that the final key count queries that cluster rather than another etcd
-// on this host.
-func (s *snapshotRestore) configuredCtlPrefix(ctx context.Context, planned []backup.Member) string {
+// namedCluster returns the cluster that the user has named, if any. The last step must read the data back from it,
+// rather than from another etcd on this host.
+func (s *snapshotRestore) namedCluster(ctx context.Context) (_ config.Cluster, isNamed bool) {
 	t := s.target
-	if t.file == "" || t.local {
-		return ""
+	c, err := t.configuredCluster(ctx)
+	if err != nil { // A broken configuration must not block a restore.
+		return c, false
 	}
 
-	c, err := t.configuredCluster(ctx)
-	if err != nil || t.loadedConfig == nil || !t.loadedConfig.HasExplicitEndpoints() { // A broken configuration must not block a restore.
-		return ""
+	// The step asks for the password itself.
+	anonymous := *t
+	anonymous.user, anonymous.token = "", ""
+	if c, err = anonymous.withFlags(ctx, c); err != nil {
+		return c, false
 	}
-	return config.ConnectByFile(t.file, c).At(snapshot.EndpointsAfter(c.Endpoints, s.oldMembers, planned)...).Ctl()
+	user, _, _ := strings.Cut(t.user, ":")
+	c.Auth.Username = cmp.Or(user, c.Auth.Username)
+
+	isInFile := t.file != "" && t.loadedConfig != nil && t.loadedConfig.HasExplicitEndpoints()
+	return c, t.local || t.Has("endpoints") || isInFile
+}
+
+// ctlAfter returns the ctl command prefix for the cluster c, once it has been restored with the planned members.
+func (s *snapshotRestore) ctlAfter(c config.Cluster, planned []backup.Member) string {
+	if s.target.local {
+		return s.target.localConnection(c).Ctl()
+	}
+	return s.target.connection(c).At(snapshot.EndpointsAfter(c.Endpoints, s.oldMembers, planned)...).Ctl()
 }
 
 // plan returns the plan for restoring the backup. The member list comes from --initial-cluster, the backup

@@ -314,10 +314,13 @@ func (t *target) connection(c config.Cluster) config.Connection {
 	if t.file == "" || t.local { // Avoid --local, because the printed steps may remove the local member.
 		connection = config.ConnectByFlags(c)
 	}
-	if t.login == loginMonitor {
-		connection = connection.AsMonitor()
-	}
-	return connection
+	return connection.AsMonitor(t.login == loginMonitor)
+}
+
+// localConnection returns the connection for a printed command that repeats this command's --local.
+func (t *target) localConnection(c config.Cluster) config.Connection {
+	connection := config.ConnectByFile(t.file, c, t.overridingFlags()...)
+	return connection.NamedLocally(t.name).Local().AsMonitor(t.login == loginMonitor)
 }
 
 // overridingFlags returns the names of the flags that override the configured connection.
