@@ -65,7 +65,7 @@ func RunAsEtcdctl() {
 func (t *target) runInEtcdctl(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	t.Warn(stderr, t.emptyFlagRules()...)
 
-	flags, environ := flagsOverridingEnv(args), os.Environ()
+	flags, environ := flagsOverridingEnv(args), environFor(args)
 	if t.hasNoConfig(environ) {
 		t.suggestLocalForEtcdctl(ctx, args)
 		return etcdctl(ctx, withServerName(etcdctlEnv(environ, nil, flags), t.serverName), args, t.stdin, stdout, stderr)
@@ -92,6 +92,17 @@ func (t *target) runInEtcdctl(ctx context.Context, args []string, stdout, stderr
 	}
 	serverName := cmp.Or(t.serverName, config.ServerName(c, cmp.Or(c.Endpoints...)))
 	return etcdctl(ctx, withServerName(etcdctlEnv(environ, settings, flags), serverName), args, t.stdin, stdout, stderr)
+}
+
+// environFor returns our environment, with the password that goes with the --user of an etcdctl command line.
+func environFor(args []string) []string {
+	environ := os.Environ()
+	for _, user := range flagValues(args)["user"] {
+		if password := passwordFromVariables(user); password != os.Getenv("ETCDCTL_PASSWORD") {
+			environ = append(environ, "ETCDCTL_PASSWORD="+password)
+		}
+	}
+	return environ
 }
 
 // suggestLocalForEtcdctl suggests --local, if appropriate, before an etcdctl command connects to etcd. It

@@ -182,12 +182,7 @@ func connectionFailure(ctx context.Context, dialer *etcd.Dialer, endpoint string
 // parseConnectionFlags returns a target with the connection settings from etcdctl's flags and environment variables,
 // but without the user and token.
 func parseConnectionFlags(args []string) (*target, error) {
-	values := map[string][]string{}
-	for len(args) > 0 && args[0] != "--" {
-		name, value, length := parseLeadingFlag(args)
-		values[name] = append(values[name], value)
-		args = args[max(length, 1):]
-	}
+	values := flagValues(args)
 
 	t := new(target)
 	for name, flag := range t.addFlags(kingpin.New(etcdctlName, "").Command("connect", "")) {

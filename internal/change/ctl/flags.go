@@ -187,6 +187,17 @@ func splitFlags(args []string) (flags, words []string) {
 	return args[:i:i], args[i:]
 }
 
+// flagValues returns the values of the flags in an etcdctl command line, by name.
+func flagValues(args []string) map[string][]string {
+	values := map[string][]string{}
+	for len(args) > 0 && args[0] != "--" {
+		name, value, length := parseLeadingFlag(args)
+		values[name] = append(values[name], value)
+		args = args[max(length, 1):]
+	}
+	return values
+}
+
 // flagsOverridingEnv returns the names of the flags whose environment variables must be ignored for an etcdctl command
 // line: the flags in args, and the flags that they override.
 func flagsOverridingEnv(args []string) []string {

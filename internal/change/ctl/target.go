@@ -350,11 +350,7 @@ func (t *target) auth(ctx context.Context) (config.Auth, error) {
 	}
 
 	name, password, _ := strings.Cut(t.user, ":")
-	password = cmp.Or(t.password, password, os.Getenv("ETCDCTL_PASSWORD"))
-	// The commands that we print contain --user without a password, so look for the password in ETCDCTL_USER.
-	if user, its, _ := strings.Cut(os.Getenv("ETCDCTL_USER"), ":"); user == name {
-		password = cmp.Or(password, its)
-	}
+	password = cmp.Or(t.password, password, passwordFromVariables(name))
 
 	if password == "" && t.canPrompt() {
 		var err error
@@ -368,6 +364,16 @@ func (t *target) auth(ctx context.Context) (config.Auth, error) {
 		return config.Auth{}, cli.UsageError(errors.New("--user needs a password, in --password or ETCDCTL_PASSWORD"))
 	}
 	return config.Auth{Username: name, Password: config.Secret(password)}, nil
+}
+
+// passwordFromVariables returns the password for a user that --user names. The commands that we print never contain
+// one, so it may also be in ETCDCTL_USER, which the flag overrides.
+func passwordFromVariables(name string) string {
+	user, password, _ := strings.Cut(os.Getenv("ETCDCTL_USER"), ":")
+	if user != name {
+		password = ""
+	}
+	return cmp.Or(os.Getenv("ETCDCTL_PASSWORD"), password)
 }
 
 // open connects to the target cluster and queries its members. It succeeds even if no member responds. The
