@@ -108,10 +108,11 @@ type Anonymous struct {
 
 // Anonymous returns the commands for the URL in a shell function's first argument.
 func (c Connection) Anonymous() Anonymous {
-	var files string
+	var words []string
 	for _, file := range c.tlsFiles() {
-		files += " --" + file.flag + " " + display.ShellQuote(file.path)
+		words = append(words, " --"+file.flag+" "+display.ShellQuote(file.path))
 	}
+	files := strings.Join(words, "")
 
 	url, ctl := `"$1/metrics"`, "etcd-monitor ctl"
 	if name := c.settings.TLS.ServerName; name != "" {
