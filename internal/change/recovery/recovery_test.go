@@ -259,7 +259,7 @@ func TestPlanStepsUseCorrectAddressesAndPaths(t *testing.T) {
 		"new endpoints":    {given(directory(3, 50), endpoints("m1:2379", "new:2379")), "ctl --endpoints=new:2379 get|!ctl --endpoints=http://m3"},
 		"it answers":       {given(runs(1, 50)), "ctl get"},
 		"new members":      {given(directory(3, 50), moved), "update 3 --peer-urls=http://new:1|add m4|!add m1"},
-		"a new host":       {given(directory(3, 50), moved), "ctl --endpoints=http://new:2379,http://m3:2379 member update|read_back 30 etcd-monitor ctl --endpoints=http://new:2379 "},
+		"a new host":       {given(directory(3, 50), moved), "ctl --endpoints=http://new:2379,http://m3:2379 member update|read_back 30 etcd-monitor ctl --endpoints=http://new:2379,"},
 		"a stale file":     {given(directory(3, 50), moved, endpoints("http://m1:2379", "http://m3:2379")), "ctl --endpoints=http://new:2379,http://m3:2379 get"},
 		"another new host": {given(directory(3, 50), moved, endpoints("http://m4:2379")), "ctl --endpoints=http://new:2379,http://m4:2379 get"},
 		"a new port too":   {given(directory(3, 50), moved, endpoints("http://new:7")), "ctl --endpoints=http://new:7 get"},
