@@ -34,7 +34,8 @@ func (p *planner) forceNewCluster(check platform.ManualStep) {
 	// Fall back to the shell function own_state on machines where etcd-monitor is not installed.
 	answers := "{ " + check.Commands[0] + ` || [ "$(own_state)" = has-leader ]; }`
 	start := func(site platform.Site) []string { return site.ForceNewCluster(answers) }
-	p.Steps = append(p.Steps, p.survivorStep("copies the data, forces a new cluster of one member", text, place, start, answers), check)
+	serves := platform.InUseCondition(p.DataDir) + " && " + answers // A request to a stopped etcd would wait for its timeout.
+	p.Steps = append(p.Steps, p.survivorStep("copies the data, forces a new cluster of one member", text, place, start, serves), check)
 }
 
 // restoreNewCluster adds the steps that restore the chosen member's own database as a single-member cluster.
