@@ -64,6 +64,9 @@ func (m Machines) Require() []string {
 		if other.Step != "" {
 			refusal += " Here, run the step for " + other.Step + "."
 		}
+		if !m.KeepsData && len(other.IDs) > 0 {
+			refusal += " If this machine only has a copy of that member's data, move the copy away first."
+		}
 
 		lines[len(lines)-1] += ` \`
 		lines = append(lines, Call(" ", append(evidence(other), fileNameFor(other.Step)+".sh", refusal)...))
@@ -140,17 +143,34 @@ func WithAssumedDataDir(s Site, flag string) Site {
 // or alsoRight. A running etcd counts if it is in the site's unit or has one of the IDs, because a host may have two
 // clusters. It returns nil if the user has chosen the directory, which may be new on purpose.
 func RequireDataDir(s Site, dataDir string, ids []uint64, alsoRight ...string) []string {
+	var exceptions []string
+	for _, dir := range alsoRight {
+		exceptions = append(exceptions, `same_path "$other_dir" `+quoted(dir))
+	}
+	return requireDataDir(s, dataDir, ids, exceptions...)
+}
+
+// FollowDataDir is like [RequireDataDir], for a step that only moves away the data of the given members. It accepts
+// another directory with their data or none, which the lines in move then move aside. Those must follow the stop.
+func FollowDataDir(s Site, dataDir string, members []uint64) (check, move []string) {
+	isTheirs := `holds_member "$other_dir/member" ` + quoted(encodeIDs(members...))
+	check = requireDataDir(s, dataDir, nil, `[ ! -e "$other_dir/member" ]`, isTheirs)
+	if check == nil {
+		return nil, nil
+	}
+	return append(check, `[ -z "$other_dir" ] || require_room_to_move "$other_dir"`), []string{"move_other_data"}
+}
+
+// requireDataDir implements [RequireDataDir]. The exceptions are shell conditions on $other_dir.
+func requireDataDir(s Site, dataDir string, ids []uint64, exceptions ...string) []string {
 	if s.dataDirFlag == "" {
 		return nil
 	}
 
-	isRight := []string{`[ -z "$other_dir" ]`}
-	for _, dir := range alsoRight {
-		isRight = append(isRight, `same_path "$other_dir" `+quoted(dir))
-	}
+	isRight := strings.Join(append([]string{`[ -z "$other_dir" ]`}, exceptions...), " || ")
 	return append(
 		[]string{Call("find_other_dir", dataDir, encodeIDs(ids...), s.unit(), s.manifest())},
-		display.If("! { "+strings.Join(isRight, " || ")+"; }", Call("fail_with_other_dir", dataDir, s.dataDirFlag))...)
+		display.If("! { "+isRight+"; }", Call("fail_with_other_dir", dataDir, s.dataDirFlag))...)
 }
 
 // CreateDataDir returns a script line that creates dataDir if it is missing, for the user of the site's unit.
@@ -189,6 +209,9 @@ func (r Roles) Rest(survivorStep string) Machines {
 
 // IDs returns the IDs of all members.
 func (r Roles) IDs() []uint64 { return idsOf(slices.Concat(r.survivor, r.rest)) }
+
+// RestIDs returns the IDs of all members but the survivor.
+func (r Roles) RestIDs() []uint64 { return idsOf(r.rest) }
 
 func referredTo(step string, members []Resident) []Resident {
 	members = slices.Clone(members)

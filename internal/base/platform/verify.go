@@ -23,42 +23,43 @@ type Expected struct {
 	Revision  int64  // before any client has written
 	Keys      *int   // at Revision
 
-	// Ambiguous is set if the old cluster may have the same ID. Only a member's host can then tell the two apart.
-	Ambiguous *Placement
+	// Ambiguous is set if the old cluster may have the same ID. Only a member's host can then tell the two apart, by
+	// whether this change to its data holds.
+	Ambiguous *Change
 }
 
 // PlannedMember is a member that must be working at the end of a plan.
 type PlannedMember struct{ Name, PeerURL string }
 
-// Placement says where a plan puts a member's data, and which marker records that it has done so.
-type Placement struct {
-	DataDir string
-	Done    Mark
-}
-
 // VerifyDataStep returns the last step of a plan, which compares the cluster with what the plan expects. The step
 // fails only on evidence that other data is served, and warns of everything else. ctl is the ctl command prefix for
 // the cluster, or "" if the cluster's address is unknown.
 func VerifyDataStep(ctl string, expected Expected) ManualStep {
-	outline := "this machine: reads the data back; changes nothing"
-	text := "Count the keys, and compare the cluster with this plan. Keep the old data until you know that all keys are there."
-	if ctl == "" {
-		outline = oneMember + ": reads the data back; changes nothing"
-		text += " Run this on a member's host, or set ETCDCTL_ENDPOINTS."
+	if ctl != "" {
+		return verifyStep("this machine", "", expected, func(readBack string) []string { return []string{readBack + ctl} })
 	}
+
+	return verifyStep(oneMember, " Run this on a member's host, or set ETCDCTL_ENDPOINTS.", expected, func(readBack string) []string {
+		return display.IfElse(`[ -n "${ETCDCTL_ENDPOINTS-}" ]`, []string{readBack + "etcd-monitor ctl"}, []string{readBack + "etcd-monitor ctl --local"})
+	})
+}
+
+// VerifyOnMemberStep is like [VerifyDataStep], for a ctl command that uses the member on its host.
+func VerifyOnMemberStep(ctl string, expected Expected) ManualStep {
+	return verifyStep(oneMember, " Run this on a member's host.", expected, func(readBack string) []string { return []string{readBack + ctl} })
+}
+
+// verifyStep returns the last step. withClient completes the call of read_back.
+func verifyStep(machine, where string, expected Expected, withClient func(readBack string) []string) ManualStep {
+	outline := machine + ": reads the data back; changes nothing"
+	text := "Count the keys, and compare the cluster with this plan. Keep the old data until you know that all keys are there." + where
 
 	return Manual(outline, text, func(site Site) []string {
 		seconds := verifyWaitSeconds
 		if display.IsInstruction(site.Start()[0]) { // No command has started etcd, so there is nothing to wait for.
 			seconds = 0
 		}
-		with := func(client string) []string { return []string{fmt.Sprintf("read_back %d %s", seconds, client)} }
-
-		check := with(ctl)
-		if ctl == "" {
-			check = display.IfElse(`[ -n "${ETCDCTL_ENDPOINTS-}" ]`, with("etcd-monitor ctl"), with("etcd-monitor ctl --local"))
-		}
-		return append(expected.assignments(), check...)
+		return append(expected.assignments(), withClient(fmt.Sprintf("read_back %d ", seconds))...)
 	})
 }
 
@@ -95,7 +96,7 @@ func (e Expected) assignDoubt() []string {
 		return []string{"doubt="}
 	default:
 		// The data also counts as in use if its lock cannot be tested, so the database must be readable.
-		isServedHere := Call("test -e", string(p.Done)) + " && " + Call("test -r", p.DataDir+"/member/snap/db") + " && ! " + Call("is_unused", p.DataDir)
+		isServedHere := p.Holds() + " && " + Call("test -r", p.DataDir+"/member/snap/db") + " && ! " + Call("is_unused", p.DataDir)
 		return display.IfElse(isServedHere, []string{"doubt="}, []string{"doubt=" + quoted(reusedID)})
 	}
 }

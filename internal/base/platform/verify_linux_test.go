@@ -43,7 +43,7 @@ func TestLastStepFailsOnlyOnEvidenceOfOtherData(t *testing.T) {
 		{name: "other keys", variable: "COUNT=0", want: other},
 
 		{name: "the platform chooses the ID", plan: noID, want: doubtful, says: "cannot know the ID"},
-		{name: "a given token", plan: func(e *Expected) { e.Ambiguous = &Placement{DataDir: "d", Done: "m"} }, want: doubtful, says: "same token"},
+		{name: "a given token", plan: func(e *Expected) { e.Ambiguous = &Change{DataDir: "d", Mark: "m"} }, want: doubtful, says: "same token"},
 		{name: "no access", variable: "DENIED=1", want: doubtful, says: "a plan of its own"},
 		{name: "no comparison", comparison: fields{"data": "unknown", "cluster_ids": []string{}}, want: doubtful},
 		{name: "a missing member", comparison: compared("a=http://a:1"), want: doubtful, says: "missing from the comparison: b="},

@@ -3,6 +3,7 @@ package ctl
 import (
 	"context"
 	"fmt"
+	"os"
 	"slices"
 
 	"github.com/alecthomas/kingpin/v2"
@@ -59,7 +60,7 @@ func (t *target) checkDataDir(ctx context.Context, planned []backup.Member, must
 	for _, m := range dirs.members {
 		switch url := plannedURLOf(ctx, m, planned); {
 		case url == "":
-		case resolvePath(m.Site.DataDir) == resolvePath(dirs.planned):
+		case sameDirectory(m.Site.DataDir, dirs.planned):
 			return nil, nil
 		case m.Wanted || m.Process != nil:
 			other, address = m, url
@@ -76,6 +77,16 @@ func (t *target) checkDataDir(ctx context.Context, planned []backup.Member, must
 		return nil, fmt.Errorf("%s: repeat the command with %s, or with the directory that etcd will start from", problem, remedy)
 	}
 	return []string{t.planWarning(problem + ". Unless etcd is to move, use " + remedy)}, nil
+}
+
+// sameDirectory reports whether two paths lead to one directory, through links or a bind mount. It need not exist.
+func sameDirectory(a, b string) bool {
+	first, errA := os.Stat(a)
+	second, errB := os.Stat(b)
+	if errA == nil && errB == nil {
+		return os.SameFile(first, second)
+	}
+	return resolvePath(a) == resolvePath(b)
 }
 
 // plannedURLOf returns a peer URL that m shares with a planned member. It returns "" if there is none, or if m's data

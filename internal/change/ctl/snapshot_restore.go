@@ -102,7 +102,7 @@ func (s *snapshotRestore) run(ctx context.Context, site platform.Site, stdout, s
 	}
 
 	if isNamed {
-		r.Ctl = s.ctlAfter(named, r.Members)
+		r.Ctl, r.CtlIsLocal = s.ctlAfter(named, r.Members), s.target.local
 	}
 	steps, err := restoreSteps(site, r)
 	if err != nil {

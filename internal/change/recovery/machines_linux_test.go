@@ -234,6 +234,7 @@ func TestStepsRefuseOnlyAnotherMembersMachine(t *testing.T) {
 		{},
 	}
 	forRestore := append(slices.Clone(notOfM1), placement{}, placement{data: 2, addresses: []int{1}}, placement{data: 9}, placement{addresses: []int{1, 2}})
+	ofLearner := []placement{{data: 4, addresses: []int{4}, refusal: "m4"}, {data: 4, addresses: []int{1}}}
 	forCopy := []placement{notOfM1[0], {hasCopy: true}, {hasCopy: true, data: 2, addresses: []int{2}}}
 	forRetiring := []placement{{data: 2, addresses: []int{2}, refusal: "m2"}, {data: 2}, {data: 4, addresses: []int{2}}}
 
@@ -244,6 +245,7 @@ func TestStepsRefuseOnlyAnotherMembersMachine(t *testing.T) {
 		placements []placement
 	}{
 		{kind: restorePlan, step: "m1:", platforms: plainPlatforms, placements: forRestore},
+		{kind: restorePlan, step: "m1:", instead: "former", platforms: plainPlatforms[:1], placements: ofLearner},
 		{kind: restorePlan, step: "former", platforms: plainPlatforms[:1], placements: forRetiring},
 		{kind: forcePlan, step: "m1:", instead: "all except", platforms: plainPlatforms, placements: notOfM1},
 		{kind: forcePlan, step: "all except", platforms: plainPlatforms, placements: ofM1},
@@ -391,7 +393,7 @@ func TestStepsStopIfEtcdUsesAnotherDirectory(t *testing.T) {
 
 		for kind, step := range map[string]string{restorePlan: "m2:", forcePlan: "all except"} {
 			m := newMachine(t, installStandIns(t), 0, 2)
-			m.writeData("real", 2)
+			m.writeData("real", 9)
 			m.write("unit", c.unit+"\n")
 			m.write("file", c.file+"\n")
 			if c.platform == platform.Kubeadm {
@@ -402,6 +404,29 @@ func TestStepsStopIfEtcdUsesAnotherDirectory(t *testing.T) {
 			if ok == c.stops || changed == c.stops || strings.Contains(out, m.dir+"/real, but") != c.stops {
 				t.Errorf("%s with %s: succeeded %t, changed %t\n%s", kind, name, ok, changed, out)
 			}
+		}
+	}
+}
+
+// One plan serves all machines, so the other members may have directories of their own.
+func TestOtherMembersDataIsMovedFromTheirOwnDirectories(t *testing.T) {
+	site := platform.WithAssumedDataDir(siteOn(platform.Systemd), "--flag")
+	m := newMachine(t, installStandIns(t), 0, 2)
+	m.writeData("real", 2)
+	m.write("unit", "Environment=ETCD_DATA_DIR="+machineRoot+"/real\n")
+
+	out, ok, _ := m.run(planScripts(t, forcePlan, site).find(t, "all except").block + `
+		test ! -e "$M/real/member" && test -e "$M"/real.old.*/member/wal/0.wal && grep 'systemctl stop' "$M/log"`)
+	if !ok {
+		t.Error(out)
+	}
+}
+
+func TestStoppedFormerMemberNeedsNoSecondConfirmation(t *testing.T) {
+	retire := planScripts(t, restorePlan, siteOn(platform.Systemd)).find(t, "former")
+	for data, mustPass := range map[byte]bool{4: true, 9: false} {
+		if out, ok, _ := newMachine(t, installStandIns(t), data).run(retire.file); ok != mustPass {
+			t.Errorf("with the data of member %d: %s", data, out)
 		}
 	}
 }

@@ -80,10 +80,11 @@ func (p *planner) stopOthersStep() platform.ManualStep {
 	hasRoom := platform.Call("require_room_to_move", p.DataDir)
 
 	return platform.Manual(outline, text, func(site platform.Site) []string {
+		checkDir, moveOwnDir := platform.FollowDataDir(site, p.DataDir, roles.RestIDs())
 		return slices.Concat(
 			emptied.SkipIfDone(), roles.Rest(name).Require(), []string{p.doneMarker().Absent()},
-			platform.RequireDataDir(site, p.DataDir, nil), platform.RequireNoExternalWAL(site), []string{hasRoom}, p.memberGuard(site),
-			site.Stop(), platform.MoveAside(p.DataDir), []string{emptied.Record()})
+			checkDir, platform.RequireNoExternalWAL(site), []string{hasRoom}, p.memberGuard(site),
+			site.Stop(), platform.MoveAside(p.DataDir), moveOwnDir, []string{emptied.Record()})
 	})
 }
 

@@ -69,10 +69,20 @@ open_data_dir() { # Prints the data directory of a process that is a member with
   done
 }
 
-same_path() { [ "$(realpath -m "$1")" = "$(realpath -m "$2")" ]; }
+same_path() { [ "$(realpath -m "$1")" = "$(realpath -m "$2")" ] || [ "$(stat -Lc %d:%i "$1" 2>&1)" = "$(stat -Lc %d:%i "$2" 2>&1)" ]; }
+
+kind_of_dir() { # Compares the value $1 of a setting with the planned directory $2.
+  if same_path "$1" "$2"; then
+    echo planned
+  elif [ "${1#/}" != "$1" ] && [ -d "$1" ]; then
+    echo other
+  else
+    echo unknown
+  fi
+}
 
 # Sets other_dir if etcd uses another directory than $1. The member has the IDs $2, and the unit $3 or the manifest $4.
-# Settings override each other, so they count only if all their values are other directories of this machine.
+# Settings override each other, so they count only if their values agree. Otherwise, a running etcd decides.
 find_other_dir() {
   other_dir=''
   if ! is_unused "$1"; then # It may be in use by another cluster.
@@ -80,13 +90,17 @@ find_other_dir() {
     return 0
   fi
   values=$([ -z "$3" ] || dirs_in_unit "$3"; [ ! -r "$4" ] || dirs_in_manifest "$4") || :
-  is_sure=yes
-  for value in $values; do
-    ! same_path "$value" "$1" || return 0
-    case $value in /*) [ -d "$value" ] || is_sure=no ;; *) is_sure=no ;; esac
-  done
-  [ "$is_sure" = no ] || other_dir=$(printf '%s\n' "$values" | tail -n 1)
-  [ -n "$other_dir" ] || other_dir=$(open_data_dir "$2" "$3")
+  case $(for value in $values; do kind_of_dir "$value" "$1"; done | sort -u) in
+    planned) ;;
+    other) other_dir=$(printf '%s\n' "$values" | tail -n 1) ;;
+    *) other_dir=$(open_data_dir "$2" "$3") ;;
+  esac
+}
+
+move_other_data() { # Moves the data aside that find_other_dir has found.
+  [ -n "$other_dir" ] && [ -e "$other_dir/member" ] || return 0
+  require_unused "$other_dir"
+  mv "$other_dir/member" "$(mktemp -d "${other_dir%/}.old.XXXX")"
 }
 
 fail_with_other_dir() { # The flag $2 sets the directory $1 of the plan.

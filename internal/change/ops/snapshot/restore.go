@@ -55,6 +55,8 @@ type Restore struct {
 	Guard func(platform.Site) []string
 	// Ctl is the prefix of a ctl command line for the restored cluster, or "" if the cluster's address is unknown.
 	Ctl string
+	// CtlIsLocal is true if Ctl works only on the host of a member.
+	CtlIsLocal bool
 	// StoppedByHand is true if the operator must stop each member manually before restoring it. It affects
 	// only the outline of the steps; see [platform.Site.StopsInWords].
 	StoppedByHand bool
@@ -110,7 +112,7 @@ func (r Restore) PlatformSteps(site platform.Site, file string) []display.Step {
 		unpack.Text = "Unpack the backup."
 		steps = append(steps, unpack)
 	}
-	return append(steps, own, platform.VerifyDataStep(r.Ctl, platform.Expected{Members: Planned(r.Members)}).At(site))
+	return append(steps, own, r.verifyStep(platform.Expected{Members: Planned(r.Members)}).At(site))
 }
 
 func (r Restore) guardCommands(site platform.Site) []string {
@@ -245,7 +247,7 @@ func (r Restore) switchOverSteps() []platform.ManualStep {
 		r.retireStep(),
 		platform.Manual("all members: "+starts, start,
 			func(site platform.Site) []string { return r.startCommands(site, pods) }),
-		platform.VerifyDataStep(r.Ctl, r.expected()),
+		r.verifyStep(r.expected()),
 	}
 }
 
@@ -290,7 +292,7 @@ func (r Restore) startCommands(site platform.Site, pods []string) []string {
 // retireStep returns the step that stops old members that are not being restored. If they formed a majority of
 // the old cluster, they would otherwise keep accepting writes.
 func (r Restore) retireStep() platform.ManualStep {
-	const outline = "former members and learners, if any: stops etcd for good"
+	const outline = formerMembers + ": stops etcd for good"
 	const text = "On any other machine of the old cluster, such as that of a learner, stop etcd. It must never start again with its old data."
 	return platform.Manual(outline, text, func(site platform.Site) []string {
 		if site.StopsInWords() && r.Guard == nil {
@@ -299,7 +301,8 @@ func (r Restore) retireStep() platform.ManualStep {
 
 		isFormer := platform.Call("require_intent", "This machine has no restored data. If it is to stay a member, do the earlier steps here. "+
 			"Otherwise, stop its etcd for good with:")
-		return r.doneMarker().SkipIfSet(slices.Concat(r.formerMachines().Require(), []string{isFormer}, r.guardCommands(site), site.Stop())...)
+		confirm := display.If("! { "+r.isRetired()+"; }", isFormer)
+		return r.doneMarker().SkipIfSet(slices.Concat(r.formerMachines().Require(), confirm, r.guardCommands(site), site.Stop())...)
 	})
 }
 

@@ -13,11 +13,19 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
+// verifyStep returns the last step.
+func (r Restore) verifyStep(expected platform.Expected) platform.ManualStep {
+	if r.CtlIsLocal {
+		return platform.VerifyOnMemberStep(r.Ctl, expected)
+	}
+	return platform.VerifyDataStep(r.Ctl, expected)
+}
+
 // expected describes the cluster that [Restore.Steps] creates.
 func (r Restore) expected() platform.Expected {
 	e := platform.Expected{Members: Planned(r.Members), ClusterID: r.ClusterID(), Revision: r.Revision, Keys: r.Keys}
 	if r.TokenIsGiven {
-		e.Ambiguous = &platform.Placement{DataDir: r.DataDir, Done: r.doneMarker()}
+		e.Ambiguous = new(r.swap())
 	}
 	return e
 }
