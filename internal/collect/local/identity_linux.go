@@ -118,6 +118,10 @@ func spaceAt(path string, forRoot bool) (d host.Disk, readOnly bool, _ error) {
 		return d, false, err
 	}
 
+	if s.Blocks == 0 { // ramfs and some FUSE file systems report no sizes.
+		return d, false, errors.New("its file system does not report it")
+	}
+
 	blocks := s.Bavail
 	if forRoot {
 		blocks = s.Bfree

@@ -85,6 +85,10 @@ var dataCases = hostCases{
 			says: "systemctl restart etcd",
 		},
 		{
+			name: "a restart would cost the quorum", finds: warning, says: "Do not restart it before",
+			given: all(running, answers(Healthy, Healthy, Killed), func(s *scene) { s.Data.NoSpareWAL = true }),
+		},
+		{
 			name: "the others have stopped", given: all(running, free(0), answers(Leaderless, Killed, Killed)), finds: critical,
 			says: "their disks may be full too",
 		},

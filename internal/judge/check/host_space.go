@@ -3,6 +3,7 @@ package check
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
@@ -37,11 +38,25 @@ func (in *inspection) checkSpace(disk host.Disk, dir string, holdsWAL bool) {
 		return
 	}
 
-	if lacksSpare {
-		steps = append(steps, in.Site.Do("Once the disk has room, restart the member so that it reserves that file. "+
-			"Restart only one member at a time:", platform.Site.Restart))
+	in.shortages = append(in.shortages, shortage{clause: clause, steps: steps, needsRestart: lacksSpare})
+}
+
+// shortage is a lack of disk space while the member runs. Unlike its flaws, that decides the health.
+type shortage struct {
+	clause       string
+	steps        []display.Step
+	needsRestart bool
+}
+
+// restartForSpare returns the step that makes the member reserve its next WAL file.
+func (in *inspection) restartForSpare(v *cluster.Verdict) display.Step {
+	const text = "Once the disk has room, restart the member so that it reserves that file. "
+
+	isMissing := func(m cluster.Member) bool { return !m.Learner && !isUp(&m) }
+	if v.FailureTolerance.Or(0) < 1 && slices.ContainsFunc(v.Members, isMissing) {
+		return display.Do(text + "Do not restart it before the missing members are back, because the quorum needs it.")
 	}
-	in.shortages = append(in.shortages, flaw{id: OutOfDiskSpace, clause: clause, fixSteps: steps})
+	return in.Site.Do(text+"Restart only one member at a time:", platform.Site.Restart)
 }
 
 // lackOfSpace describes what a disk lacks and how that affects a start. It returns "" if the disk has room.
@@ -83,10 +98,15 @@ func (in *inspection) freeSpaceSteps(disk host.Disk, dir string) []display.Step 
 // lead the report: the members store the same data, so the missing ones may have run out of space first.
 func (in *inspection) shortageFindings(e *Evidence, size int) (found []Finding) {
 	for _, shortage := range in.shortages {
-		f := Finding{ID: shortage.id, Severity: cluster.Warning, Source: Host, Member: in.label()}
+		f := Finding{ID: OutOfDiskSpace, Severity: cluster.Warning, Source: Host, Member: in.label()}
 		f.Text = "Member " + in.label() + " will stop when it needs more disk space: " + shortage.clause + "."
+
+		steps := shortage.steps
+		if shortage.needsRestart {
+			steps = append(slices.Clip(steps), in.restartForSpare(&e.Verdict))
+		}
 		if !in.Foreign {
-			f.fixSteps = shortage.fixSteps
+			f.fixSteps = steps
 		}
 
 		if cluster.IsFalse(e.Verdict.HasQuorum) || in.isWaitingForPeers(e, size) {

@@ -34,7 +34,7 @@ type inspection struct {
 	localCtl  string // the beginning of a ctl command that finds the member even after its addresses have changed
 	now       time.Time
 	flaws     []flaw
-	shortages []flaw // of disk space while the member runs, which unlike its other flaws decide the health
+	shortages []shortage
 }
 
 type flaw struct {
