@@ -75,12 +75,15 @@ func (h *Host) place(m *Member, v *cluster.Verdict) Identity {
 	isOfOtherCluster := stored.ClusterID != 0 && len(v.ClusterIDs) > 0 && !isOfCluster
 	isRemoved := stored.Removed || isCurrent && isOfCluster && stored.ID != 0 && ofData.ID == 0
 
+	// etcd resolves names, so an entry that has not started may be this member's under another spelling of its URL.
+	isAbsent := entry.ID == 0 && isCurrent && !slices.ContainsFunc(v.List, isUnstarted)
+
 	switch {
 	case isRemoved && vacancy.ID != 0 && vacancy.ID != stored.ID, isOfOtherCluster && isUnstarted(vacancy):
 		return m.listedAs(AddedAgain, vacancy, v)
 	case isRemoved:
 		return Identity{Standing: Removed, List: stored.Members}
-	case entry.ID == 0 && isCurrent && m.hasNoData() && m.hasPeerIn(v.List):
+	case isAbsent && m.hasNoData() && m.hasPeerIn(v.List):
 		return Identity{Standing: NeverJoined}
 	case entry.ID == 0:
 		own := cluster.FindMember(stored.Members, stored.ID)

@@ -89,6 +89,7 @@ func TestIdentifyFindsStandingAndEntry(t *testing.T) {
 
 		"neither data nor a list":     {given: func(s *scene) { s.wipe(); s.verdict = cluster.Verdict{} }},
 		"the list may be outdated":    {given: func(s *scene) { s.addAgain(); s.verdict.MembershipStale.V = true }, entry: 9},
+		"added at another URL":        {given: func(s *scene) { s.remove(); s.wipe(); s.list(9, "", 7, false) }},
 		"the data of another cluster": {given: (*scene).otherCluster, entry: 1},
 		"we cannot read the data":     {given: func(s *scene) { s.remove(); s.wipe(); s.Data.Unchecked = "denied" }},
 	} {
