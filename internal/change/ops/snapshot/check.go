@@ -87,7 +87,8 @@ func check(ctx context.Context, r *backup.Record, file, work string, minFree int
 func (c Contents) mayReplace(r backup.Record) bool {
 	// Each commit changes the head of a database, so a copy that differs only further on has been damaged.
 	sameCopy := c.Copied && c.head != "" && c.head == r.Head && c.Size == r.Size
-	return !r.SavedByUs() && !sameCopy
+	lostHash := c.Copied && !r.Copied
+	return !r.SavedByUs() && !sameCopy && !lostHash
 }
 
 // damageError means that a backup could not be read to its end or is inconsistent.

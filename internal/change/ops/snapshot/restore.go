@@ -292,7 +292,7 @@ func (r Restore) startCommands(site platform.Site, pods []string) []string {
 // retireStep returns the step that stops old members that are not being restored. If they formed a majority of
 // the old cluster, they would otherwise keep accepting writes.
 func (r Restore) retireStep() platform.ManualStep {
-	const outline = formerMembers + ": stops etcd for good"
+	const outline = formerMembers + ", if any: stops etcd for good"
 	const text = "On any other machine of the old cluster, such as that of a learner, stop etcd. It must never start again with its old data."
 	return platform.Manual(outline, text, func(site platform.Site) []string {
 		if site.StopsInWords() && r.Guard == nil {

@@ -42,7 +42,7 @@ func (r Restore) formerMachines() platform.Machines {
 }
 
 // formerMembers names the machines of [Restore.retireStep].
-const formerMembers = "former members and learners, if any"
+const formerMembers = "former members and learners"
 
 // leaving returns the old members whose addresses the restored cluster does not use.
 func (r Restore) leaving() (members []platform.Resident) {
