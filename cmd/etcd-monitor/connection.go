@@ -2,6 +2,7 @@ package main
 
 import (
 	"os"
+	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -36,7 +37,8 @@ func (s *settings) ctlCanReadFile() bool {
 
 // printableSettings returns a cluster's settings as printed commands can express them.
 func printableSettings(c config.Cluster, v *cluster.Verdict) config.Cluster {
-	singleMember := len(v.List) == 1 || !c.DiscoverMembers
+	// The local member's name may resolve only in its container, unless other members have responded at theirs.
+	singleMember := len(slices.DeleteFunc(slices.Clone(v.Members), func(m cluster.Member) bool { return m.Status == nil })) <= 1
 	return host.PrintableConfig(config.WithAbsolutePaths(config.WithoutAliases(c, singleMember)))
 }
 
@@ -45,11 +47,12 @@ func (h *localCluster) connection(found config.Cluster, v *cluster.Verdict) conf
 	c := h.configured.With(found)
 	switch {
 	case len(h.Members) == 0:
-		return h.configured
+		return c
 	case h.discovered && !h.Members[0].GetsLogin(): // The file's credentials are not for this member.
 		c = config.ConnectByFlags(found)
 	case !h.discovered && h.Members[0].InContainer: // The paths of its certificates are valid only in this process.
-		c = h.configured
+		found.TLS.CAFile, found.TLS.CertFile, found.TLS.KeyFile = h.givenTLS.CAFile, h.givenTLS.CertFile, h.givenTLS.KeyFile
+		c = h.configured.With(found)
 	}
 	c = c.NamedLocally(h.localName)
 

@@ -298,6 +298,10 @@ func (r reporter) reports(ctx context.Context, views []fleet.View) []diagnose.Re
 			}
 		}
 
+		if slices.ContainsFunc(v.Health.Findings, needsLogin) { // The steps must ask for the password, which may be wrong.
+			in.Config.Auth.PasswordFile = ""
+		}
+
 		in.Now = time.Now()
 		reports[i] = diagnose.New(in)
 	}

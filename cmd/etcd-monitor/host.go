@@ -23,6 +23,7 @@ type localCluster struct {
 	discovered bool
 	// configured is how commands reach the cluster without anything that was found on this host.
 	configured config.Connection
+	givenTLS   config.TLS // the user's own settings for the default endpoint
 	// localCtlWorks is true if "ctl --local" would select this cluster, given localName.
 	localCtlWorks    bool
 	localName        string     // the value of --cluster, if the host has several
@@ -51,7 +52,7 @@ func (s *settings) discoverLocalClusters(ctx context.Context, file *config.File)
 			base.Site = defaultMember.Site
 		}
 
-		h := &localCluster{Host: defaultHost, configured: configured.With(config.WithAbsolutePaths(base))}
+		h := &localCluster{Host: defaultHost, configured: configured, givenTLS: config.WithAbsolutePaths(base).TLS}
 		if defaultMember != nil { // Use the member's certificates, because its peers may require TLS.
 			base = h.acceptAutoTLS(defaultMember.WithTLS(base), base)
 		}

@@ -51,6 +51,11 @@ func (c Connection) EtcdctlExports() []string {
 		exports = append(exports, "export "+etcdctlVariable(userFlag, user))
 	}
 
+	// Steps may switch from another user to root, who must then be asked for a password.
+	if auth := c.settings.Auth; auth.Username == "root" && auth.PasswordFile != "" {
+		exports = append(exports, "export "+passwordVariable(auth.PasswordFile))
+	}
+
 	if c.settings.TLS.InsecureSkipVerify {
 		exports = append(exports, "export "+etcdctlVariable(skipVerifyFlag, "true"))
 	}
@@ -72,17 +77,15 @@ func (c Connection) Etcdctl() string {
 	}
 	switch {
 	case o.Enabled && o.Username != "":
-		words = append(words, etcdctlLogin(o.Username, o.PasswordFile))
+		words = append(words, etcdctlVariable(userFlag, o.Username), passwordVariable(o.PasswordFile))
 	case o.Enabled && auth.Username != "":
 		words = append(words, "ETCDCTL_USER=") // A user name would override the name in the certificate.
-	case auth.Username == "root" && auth.PasswordFile != "":
-		words = append(words, etcdctlLogin(auth.Username, auth.PasswordFile))
 	}
 	return strings.Join(append(words, "etcdctl"), " ")
 }
 
-func etcdctlLogin(user, passwordFile string) string {
-	return etcdctlVariable(userFlag, user) + ` ETCDCTL_PASSWORD="$(cat ` + display.ShellQuote(passwordFile) + `)"`
+func passwordVariable(file string) string {
+	return `ETCDCTL_PASSWORD="$(cat ` + display.ShellQuote(file) + `)"`
 }
 
 // EtcdctlFunction returns the definition of a shell function that takes the place of etcdctl, or "" if etcdctl

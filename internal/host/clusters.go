@@ -233,7 +233,8 @@ func (m *Member) withAliases(c config.Cluster) config.Cluster {
 		return c
 	}
 
-	for _, local := range appendUnique(nil, m.Connection.Endpoint, m.Connection.MetricsURL) {
+	byName := strings.Replace(m.Connection.Endpoint, "//127.0.0.1:", "//localhost:", 1) // The default endpoint is spelled so.
+	for _, local := range appendUnique(nil, m.Connection.Endpoint, byName, m.Connection.MetricsURL) {
 		c = config.WithAlias(c, local, advertised[i].String())
 	}
 	return c

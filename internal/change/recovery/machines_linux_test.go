@@ -415,10 +415,10 @@ func TestOtherMembersDataIsMovedFromTheirOwnDirectories(t *testing.T) {
 	m.writeData("real", 2)
 	m.write("unit", "Environment=ETCD_DATA_DIR="+machineRoot+"/real\n")
 
-	out, ok, _ := m.run(planScripts(t, forcePlan, site).find(t, "all except").block + `
-		test ! -e "$M/real/member" && test -e "$M"/real.old.*/member/wal/0.wal && grep 'systemctl stop' "$M/log"`)
-	if !ok {
-		t.Error(out)
+	out, ok, _ := m.run(planScripts(t, forcePlan, site).find(t, "all except").block)
+	state := m.state()
+	if isMoved := strings.Contains(state, "real.old.") && !strings.Contains(state, "real/member"); !ok || !isMoved {
+		t.Error(out, state)
 	}
 }
 

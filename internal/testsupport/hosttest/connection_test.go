@@ -81,7 +81,6 @@ func (p protection) ways() map[string]invocation {
 	}
 	if p.hasLogin {
 		ways["only flags"] = invocation{
-			prepare:  "export ETCDCTL_PASSWORD=" + rootPassword,
 			diagnose: flags + " --username=root --password-file=/run/private/password",
 			ctl:      flags + " --user=root",
 		}

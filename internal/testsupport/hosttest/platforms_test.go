@@ -2,6 +2,7 @@ package hosttest
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -235,6 +236,23 @@ func TestEachMemberIsVerifiedForItsOwnName(t *testing.T) {
 	if strings.Contains(report, "--tls-server-name") || strings.Contains(report, "endpoints=https://127.0.0.1") {
 		t.Errorf("a printed command cannot verify all members:\n%s", report)
 	}
+}
+
+// The name in the certificate resolves only inside the container.
+func TestMemberInContainerIsVerifiedAtDefaultEndpoint(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	m := bare(t)
+	m.place(m.ca.File, pki+"ca.crt")
+	m.issue(m.ca, "a", etcdtest.Cert{Hosts: []string{"a.test"}})
+	m.Run("echo 'hosts: files' >>/etc/nsswitch.conf")
+	m.launch("unshare --mount etcd --data-dir=/run/a --quota-backend-bytes=1 --listen-client-urls=https://0.0.0.0:2379 "+
+		"--advertise-client-urls=https://a.test:2379 --cert-file="+pki+"a.crt --key-file="+pki+"a.key", "2379")
+	m.expect("etcd-monitor ctl --insecure-skip-tls-verify --endpoints=https://localhost:2379 put a b", 1, "space exceeded")
+
+	report := m.expect(diagnose+" --cacert="+pki+"ca.crt", 4, "alarm_active", "!"+string(check.CertificateWrongName))
+	repair := regexp.MustCompile(`etcd-monitor ctl .* repair nospace`).FindString(report)
+	m.expect(repair+" --dry-run --allow-outage", 0, "Plan for cluster")
 }
 
 func TestDiagnoseReportsBrokenUnitsAndManifests(t *testing.T) {
