@@ -115,7 +115,7 @@ publish-chart:
 
 .PHONY: licenses
 licenses: ## write the licences of all linked modules to docs/dependencies.md
-	GOROOT="$$($(GO) env GOROOT)" "$$(tools/build.sh go-licenses)" report ./cmd/... --template tools/licenses/table.md.tmpl 2>/dev/null | grep -v "^| github.com/etcd-monitor/" > docs/dependencies.md
+	GOROOT="$$($(GO) env GOROOT)" "$$(tools/build.sh go-licenses)" report ./cmd/... --template tools/pinned/licenses/table.md.tmpl 2>/dev/null | grep -v "^| github.com/etcd-monitor/" > docs/dependencies.md
 
 .PHONY: vulncheck
 vulncheck: ## check the linked code for known vulnerabilities (needs internet access)

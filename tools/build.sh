@@ -4,7 +4,7 @@
 #   tools/build.sh NAME      build unless cached; progress on stderr, the path on stdout
 #   tools/build.sh -n NAME   never build: print the path, exit 1 if it is not there
 #
-# Versions are pinned in the go.mod files next to this script. The cache key
+# Versions are pinned in the go.mod files below tools/pinned. The cache key
 # covers those files, our own sources for the tool and the Go version.
 set -euo pipefail
 
@@ -61,7 +61,7 @@ if [[ ! -d ${HOME:-} || ! -w ${HOME:-} ]]; then
 fi
 cache=${ETCD_MONITOR_TOOLS:-${XDG_CACHE_HOME:-$HOME/.cache}/etcd-monitor/tools}
 
-cd "$tools/$module"
+cd "$tools/pinned/$module"
 key=$({ cat go.mod go.sum && find . -name '*.go' -not -path "$unused" -exec cat {} + && go env GOVERSION GOOS GOARCH; } | git hash-object --stdin | cut -c1-12)
 binary=$cache/$name-$key/$name
 if [[ -x $binary ]]; then

@@ -4,7 +4,7 @@
 # standard error. With --clients, it installs etcdctl and etcdutl of 3.5, 3.6 or
 # 3.7 instead, and prints their directory.
 #
-# 3.5 and 3.6 are built from the versions pinned in tools/etcd35 and tools/etcd36. 3.4 is not
+# 3.5 and 3.6 are built from the versions pinned in tools/pinned/etcd35 and tools/pinned/etcd36. 3.4 is not
 # published as a versioned Go module, so it comes from Debian 12 or, as on GitHub's runners, from
 # conda-forge. If neither is available, 3.4 is skipped with a warning. In a GitHub workflow, that is
 # an error.
@@ -36,7 +36,7 @@ install_binary() {
 }
 
 build() { # RELEASE-WITHOUT-DOT
-	local module=$here/etcd$1 version path tmp
+	local module=$here/pinned/etcd$1 version path tmp
 	version=$(sed -n 's|.*go\.etcd\.io/etcd/server/v3 v\([0-9.]*\).*|\1|p' "$module/go.mod")
 	path=$cache/etcd-$version/etcd
 	[[ -x $path ]] || lock
@@ -52,7 +52,7 @@ build() { # RELEASE-WITHOUT-DOT
 }
 
 clients() { # RELEASE
-	local module=$here/etcd${1/./} version dir tmp program
+	local module=$here/pinned/etcd${1/./} version dir tmp program
 	[[ $1 == 3.7 ]] && module=$here/.. # the release that etcd-monitor itself is built with
 	version=$(sed -n 's|.*go\.etcd\.io/etcd/etcdctl/v3 v\([0-9.]*\).*|\1|p' "$module/go.mod")
 	dir=$cache/etcd-$version/clients

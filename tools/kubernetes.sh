@@ -3,7 +3,7 @@
 # API server, controllers, scheduler, kubectl, helm, and kwok with its
 # configuration. Progress goes to standard error.
 #
-#   tools/kubernetes.sh        the release that tools/kubernetes pins, built from source:
+#   tools/kubernetes.sh        the release that tools/pinned/kubernetes pins, built from source:
 #                              a quarter of an hour the first time
 #   tools/kubernetes.sh 1.34   a release that conda-forge has already built, with kubeadm and
 #                              kubelet: needs micromamba or conda, and a minute the first
@@ -55,8 +55,8 @@ if [[ ! -d $dir ]]; then
   fi
   cp "$kwok" "$work/made"
   # kwok does nothing without these stages. They make nodes and pods ready, and delete pods.
-  (cd "$tools/kubernetes" && go mod download sigs.k8s.io/kwok)
-  stages=$(cd "$tools/kubernetes" && go list -m -f '{{.Dir}}' sigs.k8s.io/kwok)/kustomize/stage
+  (cd "$tools/pinned/kubernetes" && go mod download sigs.k8s.io/kwok)
+  stages=$(cd "$tools/pinned/kubernetes" && go list -m -f '{{.Dir}}' sigs.k8s.io/kwok)/kustomize/stage
   for stage in node/fast/node-initialize node/heartbeat-with-lease/node-heartbeat-with-lease pod/fast/pod-{ready,complete,delete}; do
     echo ---
     cat "$stages/$stage.yaml"

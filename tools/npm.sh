@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 # Usage: npm.sh NAME
-# Installs the packages that tools/NAME/package-lock.json pins into a cache outside the tree, and runs
+# Installs the packages that tools/pinned/NAME/package-lock.json pins into a cache outside the tree, and runs
 # none of their scripts. Prints the directory for NODE_PATH, then the program's directory.
 set -euo pipefail
 
-source=$(cd "$(dirname "${BASH_SOURCE[0]}")/${1:?the name of a directory in tools}" && pwd)
+source=$(cd "$(dirname "${BASH_SOURCE[0]}")/pinned/${1:?the name of a directory in tools/pinned}" && pwd)
 cache=${ETCD_MONITOR_TOOLS:-${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/etcd-monitor/tools}
 installed=$cache/npm-$1-$(git hash-object "$source/package-lock.json" | cut -c1-12)
 

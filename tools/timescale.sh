@@ -11,7 +11,7 @@ command -v node >/dev/null || { echo "tools: timescale: node is not installed" >
 
 tools=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 cache=${ETCD_MONITOR_TOOLS:-${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/etcd-monitor/tools}
-key=$(cat "$tools"/timescale/* | git hash-object --stdin | cut -c1-12)
+key=$(cat "$tools"/pinned/timescale/* | git hash-object --stdin | cut -c1-12)
 server=$cache/timescale-$key/server.mjs
 if [[ ! -f $server ]]; then
   echo "tools: timescale: installing" >&2
@@ -19,7 +19,7 @@ if [[ ! -f $server ]]; then
   work=$(mktemp -d "$cache/.timescale.XXXXXX")
   trap 'rm -rf "$work"' EXIT
   mkdir "$work/made"
-  cp "$tools"/timescale/* "$work/made"
+  cp "$tools"/pinned/timescale/* "$work/made"
   (cd "$work/made" && npm ci --silent --ignore-scripts --legacy-peer-deps >&2)
   # The rename is atomic. It fails if a concurrent run finished first.
   mv -T "$work/made" "${server%/*}" 2>/dev/null || [[ -f $server ]]

@@ -60,7 +60,7 @@ jobs:
         with:
           go-version: "1.26"
           check-latest: true
-          cache-dependency-path: tools/kubernetes/go.sum
+          cache-dependency-path: tools/pinned/kubernetes/go.sum
       - run: tools/as-root.sh make test-packages test-kubernetes
 
   release:

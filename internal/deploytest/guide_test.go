@@ -153,7 +153,7 @@ func startStack(t *testing.T) *controlPlane {
 	t.Helper()
 	operator := buildtest.Tool(t, "prometheus-operator")
 	const module = "github.com/prometheus-operator/prometheus-operator"
-	download, err := suite.Command(t, "go", "-C", "../tools/operator", "mod", "download", "-json", module).Output()
+	download, err := suite.Command(t, "go", "-C", "../tools/pinned/operator", "mod", "download", "-json", module).Output()
 	etcdtest.OK(t, err)
 	source := decode(t, string(download))
 

@@ -14,9 +14,10 @@ import (
 
 // unpackSources copies what the recipes read, as if a source archive were unpacked with umask 077.
 const unpackSources = `umask 077
-mkdir -p "$0/tools" "$0/rules" "$0/internal/show/api/page"
+mkdir -p "$0/tools/pinned" "$0/rules" "$0/internal/show/api/page"
 cp -R CHANGELOG.md LICENSE Makefile VERSION dashboards deploy "$0"
-cp -R tools/*.sh tools/licenses "$0/tools"
+cp tools/*.sh "$0/tools"
+cp -R tools/pinned/licenses "$0/tools/pinned"
 cp rules/*.yml "$0/rules"
 cp -R internal/show/api/page/static "$0/internal/show/api/page"`
 

@@ -91,7 +91,7 @@ func (c change) String() string {
 	return text
 }
 
-// press is the input of tools/alertmanager/replay, which describes it.
+// press is the input of tools/pinned/alertmanager/replay, which describes it.
 type press struct {
 	At    time.Time
 	About string

@@ -60,7 +60,7 @@ func (v variant) choose(series map[string][]float64) {
 	}
 }
 
-// evaluation is the input of tools/prometheus/replay, which describes it.
+// evaluation is the input of tools/pinned/prometheus/replay, which describes it.
 type evaluation struct {
 	First, From, Until, Limit time.Time
 	Scrape, Evaluation, Past  time.Duration

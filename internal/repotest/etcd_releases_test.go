@@ -11,7 +11,7 @@ import (
 
 // A newer pin shows that etcd has a release whose fixes may be missing from our upgrade advice.
 func TestKnownBugListCoversPinnedEtcdVersions(t *testing.T) {
-	for _, file := range []string{"go.mod", "tools/etcd35/go.mod", "tools/etcd36/go.mod"} {
+	for _, file := range []string{"go.mod", "tools/pinned/etcd35/go.mod", "tools/pinned/etcd36/go.mod"} {
 		version := requirements(t, file)["go.etcd.io/etcd/server/v3"]
 		pinned, ok := cluster.ParseRelease(strings.TrimPrefix(version, "v"))
 		if !ok {

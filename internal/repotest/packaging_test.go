@@ -54,7 +54,7 @@ func TestLinkedModulesAreListedInDocs(t *testing.T) {
 // Third-party scripts of the page must be listed, too, and have their licence
 // next to them and in the release archives.
 func TestThirdPartyScriptsAreListedWithLicences(t *testing.T) {
-	listed, archives := read(t, "docs/dependencies.md")+read(t, "tools/licenses/table.md.tmpl"), read(t, "tools/release.sh")
+	listed, archives := read(t, "docs/dependencies.md")+read(t, "tools/pinned/licenses/table.md.tmpl"), read(t, "tools/release.sh")
 	scripts, err := filepath.Glob("internal/show/api/page/static/*.min.js")
 	if err != nil || len(scripts) != 2 {
 		t.Fatalf("%v, %v", scripts, err)
@@ -62,7 +62,7 @@ func TestThirdPartyScriptsAreListedWithLicences(t *testing.T) {
 	for _, path := range scripts {
 		name, _, _ := strings.Cut(filepath.Base(path), ".")
 		if n := len(regexp.MustCompile(`(?m)\| `+name+`, a script of the page \| [0-9.]+ \| \S+ \|$`).FindAllString(listed, -1)); n != 2 {
-			t.Errorf("%s is not in docs/dependencies.md and tools/licenses/table.md.tmpl", name)
+			t.Errorf("%s is not in docs/dependencies.md and tools/pinned/licenses/table.md.tmpl", name)
 		}
 		if read(t, "internal/show/api/page/static/"+name+".LICENSE.txt") == "" || !strings.Contains(archives, "page/static/*.LICENSE.txt") {
 			t.Errorf("%s is distributed without its licence", name)
@@ -75,7 +75,7 @@ func TestThirdPartyScriptsAreListedWithLicences(t *testing.T) {
 func TestWorkflowsInstallGoNewEnoughForTools(t *testing.T) {
 	minor := regexp.MustCompile(`(?m)^go (\d+\.\d+)`)
 	ours := minor.FindStringSubmatch(read(t, "go.mod"))[1]
-	modules, _ := filepath.Glob("tools/*/go.mod") // The pattern is valid.
+	modules, _ := filepath.Glob("tools/pinned/*/go.mod") // The pattern is valid.
 	for _, module := range modules {
 		if needed := minor.FindStringSubmatch(read(t, module))[1]; version.Compare("go"+needed, "go"+ours) > 0 {
 			t.Errorf("%s needs Go %s, and the workflows install %s", module, needed, ours)

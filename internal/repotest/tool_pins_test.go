@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// alignedTools are the modules in tools that .ci/run builds with our versions of shared libraries.
+// alignedTools are the modules in tools/pinned that .ci/run builds with our versions of shared libraries.
 // The older etcd and Alertmanager keep their own, because they stand for what users run.
 // actionlint does not compile with our YAML library.
 var alignedTools = []string{"alertmanager", "kubernetes", "lint", "prometheus", "pushgateway", "versitygw"}
@@ -19,7 +19,7 @@ func TestToolsPinSameModuleVersionsAsGoMod(t *testing.T) {
 	delete(ours, prometheusModule)
 
 	for _, tool := range alignedTools {
-		file := "tools/" + tool + "/go.mod"
+		file := "tools/pinned/" + tool + "/go.mod"
 		for path, theirs := range requirements(t, file) {
 			if version, shared := ours[path]; shared && version != theirs {
 				t.Errorf("%s is %s in go.mod and %s in %s, so it is compiled twice: raise the lower one", path, version, theirs, file)

@@ -1,4 +1,4 @@
-module github.com/etcd-monitor/etcd-monitor/tools/actionlint
+module github.com/etcd-monitor/etcd-monitor/tools/pinned/actionlint
 
 go 1.26.0
 

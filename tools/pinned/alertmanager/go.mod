@@ -1,4 +1,4 @@
-module github.com/etcd-monitor/etcd-monitor/tools/alertmanager
+module github.com/etcd-monitor/etcd-monitor/tools/pinned/alertmanager
 
 go 1.26.0
 

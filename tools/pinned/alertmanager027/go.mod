@@ -1,4 +1,4 @@
-module github.com/etcd-monitor/etcd-monitor/tools/alertmanager027
+module github.com/etcd-monitor/etcd-monitor/tools/pinned/alertmanager027
 
 go 1.26.0
 

@@ -1,4 +1,4 @@
-module github.com/etcd-monitor/etcd-monitor/tools/etcd35
+module github.com/etcd-monitor/etcd-monitor/tools/pinned/etcd35
 
 go 1.26.0
 

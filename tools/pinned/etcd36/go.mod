@@ -1,4 +1,4 @@
-module github.com/etcd-monitor/etcd-monitor/tools/etcd36
+module github.com/etcd-monitor/etcd-monitor/tools/pinned/etcd36
 
 go 1.26.0
 

@@ -1,5 +1,5 @@
 // etcd's own load generator, which ours is compared with.
-module github.com/etcd-monitor/etcd-monitor/tools/etcdbench
+module github.com/etcd-monitor/etcd-monitor/tools/pinned/etcdbench
 
 go 1.26.0
 

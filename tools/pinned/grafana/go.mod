@@ -1,4 +1,4 @@
-module github.com/etcd-monitor/etcd-monitor/tools/grafana
+module github.com/etcd-monitor/etcd-monitor/tools/pinned/grafana
 
 go 1.26
 

@@ -1,4 +1,4 @@
-module github.com/etcd-monitor/etcd-monitor/tools/kubernetes
+module github.com/etcd-monitor/etcd-monitor/tools/pinned/kubernetes
 
 go 1.26.8
 

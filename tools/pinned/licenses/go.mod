@@ -1,4 +1,4 @@
-module github.com/etcd-monitor/etcd-monitor/tools/licenses
+module github.com/etcd-monitor/etcd-monitor/tools/pinned/licenses
 
 go 1.26.0
 

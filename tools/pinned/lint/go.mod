@@ -1,4 +1,4 @@
-module github.com/etcd-monitor/etcd-monitor/tools/lint
+module github.com/etcd-monitor/etcd-monitor/tools/pinned/lint
 
 go 1.26.0
 

@@ -1,4 +1,4 @@
-module github.com/etcd-monitor/etcd-monitor/tools/operator
+module github.com/etcd-monitor/etcd-monitor/tools/pinned/operator
 
 go 1.26.0
 

@@ -1,4 +1,4 @@
-module github.com/etcd-monitor/etcd-monitor/tools/packaging
+module github.com/etcd-monitor/etcd-monitor/tools/pinned/packaging
 
 go 1.26.4
 

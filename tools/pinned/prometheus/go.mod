@@ -1,4 +1,4 @@
-module github.com/etcd-monitor/etcd-monitor/tools/prometheus
+module github.com/etcd-monitor/etcd-monitor/tools/pinned/prometheus
 
 go 1.26.7
 

@@ -1,4 +1,4 @@
-module github.com/etcd-monitor/etcd-monitor/tools/pushgateway
+module github.com/etcd-monitor/etcd-monitor/tools/pinned/pushgateway
 
 go 1.26.0
 

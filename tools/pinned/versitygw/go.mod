@@ -1,4 +1,4 @@
-module github.com/etcd-monitor/etcd-monitor/tools/versitygw
+module github.com/etcd-monitor/etcd-monitor/tools/pinned/versitygw
 
 go 1.26.0
 

@@ -1,4 +1,4 @@
-module github.com/etcd-monitor/etcd-monitor/tools/victoriametrics
+module github.com/etcd-monitor/etcd-monitor/tools/pinned/victoriametrics
 
 go 1.26.6
 
