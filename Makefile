@@ -21,7 +21,7 @@ PACKAGES ?= ./...
 # Unless PACKAGES is given, make test leaves these to make test-race: the operator, whose Kubernetes
 # libraries take minutes to compile, and the harnesses of the other tiers.
 OPERATOR = /api/etcd/|operator$$
-HARNESSES = /testsupport/|/faulttest$$|/tools/(benchcompare|demo|mutate|testrun)$$
+HARNESSES = /testsupport/|/tests/(drill|faulttest|hosttest)$$|/tools/(benchcompare|demo|mutate|testrun)$$
 NEWCOMER_PACKAGES = $$($(COMPILE) list -find ./... | grep -Ev '$(OPERATOR)|$(HARNESSES)')
 BASIC_PACKAGES = $(if $(filter file,$(origin PACKAGES)),$(NEWCOMER_PACKAGES),$(PACKAGES))
 # A regular expression for the names of the tests that test-rules, test-integration and golden run.
@@ -153,28 +153,28 @@ KUBERNETES = kubernetes=$$(tools/kubernetes.sh $(KUBERNETES_RELEASE)); crds=$$(t
 
 .PHONY: test-kubernetes test-operator manifests
 test-kubernetes: test-programs ## test the chart on a real control plane (a 15-minute build, or set KUBERNETES_RELEASE=1.34); SHORT=1 skips load tests
-	$(KUBERNETES) ETCDTEST_NO_LOAD=$(SHORT) $(call tier,kubernetes) -v $(if $(SHORT),-apart -p 3) ./internal/deploytest -- -vet off
+	$(KUBERNETES) ETCDTEST_NO_LOAD=$(SHORT) $(call tier,kubernetes) -v $(if $(SHORT),-apart -p 3) ./internal/tests/deploytest -- -vet off
 
 test-operator: test-programs ## test the Kubernetes guide on the real Prometheus Operator (ten minutes once built); accepts KUBERNETES_RELEASE
 	@for t in prometheus-operator prometheus alertmanager amtool; do tools/build.sh $$t; done
-	$(KUBERNETES) $(ALL_TIERS) ETCD_MONITOR_TEST_OPERATOR=1 $(GO) test -count 1 -v -timeout 40m -run '^TestGuideOnOperator$$' ./internal/deploytest
+	$(KUBERNETES) $(ALL_TIERS) ETCD_MONITOR_TEST_OPERATOR=1 $(GO) test -count 1 -v -timeout 40m -run '^TestGuideOnOperator$$' ./internal/tests/deploytest
 
 manifests: ## generate deploy/kubernetes/*.yaml from the chart
-	$(KUBERNETES) $(ALL_TIERS) $(GO) test -count 1 -run '^Test(Chart|Manifests)' -skip '^TestChartVersion$$' ./internal/deploytest -update
+	$(KUBERNETES) $(ALL_TIERS) $(GO) test -count 1 -run '^Test(Chart|Manifests)' -skip '^TestChartVersion$$' ./internal/tests/deploytest -update
 
 # The test turns off downloads, so the modules must be in the cache beforehand.
 .PHONY: test-powershell
 test-powershell: ## test every build.ps1 command on Linux (needs pwsh); SHORT=1 skips the project's cross builds and tests
 	$(GO) mod download
 	$(ALL_TIERS) $(COMPILE) test -tags powershell -vet off -count 1 -v -timeout 100m $(if $(SHORT),-short) \
-		-run '$(or $(value RUN),^TestPowerShell)' ./internal/deploytest
+		-run '$(or $(value RUN),^TestPowerShell)' ./internal/tests/deploytest
 
 # The test has no network, so the modules must be in the cache beforehand.
 .PHONY: test-wine
 test-wine: ## test the Windows binary under Wine against real etcd (needs Linux, root and Wine)
 	$(GO) mod download
 	$(ALL_TIERS) $(COMPILE) test -tags wine -exec '"$(CURDIR)/tools/wine.sh"' -vet off -count 1 -v -timeout 100m \
-		-run '$(or $(value RUN),^TestWine)' ./internal/deploytest
+		-run '$(or $(value RUN),^TestWine)' ./internal/tests/deploytest
 
 .PHONY: tools rule-tools etcd-versions test-packages
 rule-tools: # the programs that the tests of rules and dashboards run
@@ -214,7 +214,7 @@ fmt: ## format the Go code
 generate: ## generate the rule files, dashboards/*.json and their copies in the chart
 	$(COMPILE) run ./tools/rules
 	$(COMPILE) run ./tools/dashboards
-	$(COMPILE) test -vet off ./internal/deploytest -run '^TestChartCopiesMatchBundledFiles$$' -update
+	$(COMPILE) test -vet off ./internal/tests/deploytest -run '^TestChartCopiesMatchBundledFiles$$' -update
 
 scenes: ## record the series that the dashboard tests replay (twelve minutes)
 	$(ALL_TIERS) $(GO) test -count 1 -timeout 30m ./dashboards -run '^TestRecordScenes$$' -record
@@ -240,7 +240,7 @@ RELEASE = $(shell git log -1 --format=%cs)_$(VERSION)
 record-release: ## record the interfaces that later versions must keep, in internal/testsupport/promise
 	@[ ! -e internal/testsupport/promise/released/$(RELEASE) ] || { echo "$(RELEASE) is recorded already, and never changes"; exit 1; }
 	@[ "$$(uname) $$(id -u)" = "Linux 0" ] || { echo "recording the behaviour needs Linux and root"; exit 1; }
-	$(ALL_TIERS) $(GO) test -count 1 ./internal/repotest -run '^TestNoNewInternalTypeIsReachable$$'
+	$(ALL_TIERS) $(GO) test -count 1 ./internal/tests/repotest -run '^TestNoNewInternalTypeIsReachable$$'
 	ETCD_MONITOR_RECORD_RELEASE=$(RELEASE) $(ALL_TIERS) $(GO) test -p 1 -count 1 $(PROMISES) -run '^TestPromise'
 	mv internal/testsupport/promise/corrections.txt internal/testsupport/promise/released/$(RELEASE)/lost.txt
 	grep '^#' internal/testsupport/promise/released/$(RELEASE)/lost.txt > internal/testsupport/promise/corrections.txt
@@ -261,7 +261,7 @@ loadtest: ## measure API latency with and without a quorum (one minute; needs an
 	ETCD_MONITOR_LOAD=1 $(ALL_TIERS) $(GO) test -count 1 -v -run '^TestAPILatencyUnderLoad$$' ./internal/run/app
 
 drills: tools test-programs ## follow the runbooks on real etcd 3.5, 3.6 and 3.7 (DRILLS=3.5/leader selects a subset)
-	ETCD_MONITOR_DRILLS=all $(ALL_TIERS) $(TESTRUN) ./internal/testsupport/drill \
+	ETCD_MONITOR_DRILLS=all $(ALL_TIERS) $(TESTRUN) ./internal/tests/drill \
 		-- -count 1 -parallel 4 -timeout 2h -run '$(if $(DRILLS),^TestDrills$$/$(DRILLS),.)'
 
 soak: tools ## run the soak tests and all randomised tests with a new seed (hours; SOAK=Walk or PART=1/6 selects a subset)
@@ -269,13 +269,13 @@ soak: tools ## run the soak tests and all randomised tests with a new seed (hour
 
 FAULTS ?= all
 faults: tools ## test the bundled alerts against real faults and write docs/fault-matrix.md (half an hour; FAULTS="a,b" selects a subset)
-	ETCD_MONITOR_FAULTS="$(FAULTS)" $(ALL_TIERS) $(GO) test -count 1 -v -parallel 4 -timeout 2h ./internal/faulttest -run '^Test(Faults|Messages)$$' -update -update-matrix
-	$(ALL_TIERS) $(GO) test -count 1 ./internal/faulttest -run '^TestEveryExtraAlertHasAReason$$'
+	ETCD_MONITOR_FAULTS="$(FAULTS)" $(ALL_TIERS) $(GO) test -count 1 -v -parallel 4 -timeout 2h ./internal/tests/faulttest -run '^Test(Faults|Messages)$$' -update -update-matrix
+	$(ALL_TIERS) $(GO) test -count 1 ./internal/tests/faulttest -run '^TestEveryExtraAlertHasAReason$$'
 
 SCRAPES ?= .build/scrapes
 faults-record: ## record the faults missing from the SCRAPES directory, used to count notifications (needs an idle machine)
 	mkdir -p $(SCRAPES)
-	$(ALL_TIERS) $(GO) test -count 1 -v -timeout 2h -parallel 12 ./internal/faulttest -run '^TestRecordFaultScenarios$$' -scrapes $(abspath $(SCRAPES))
+	$(ALL_TIERS) $(GO) test -count 1 -v -timeout 2h -parallel 12 ./internal/tests/faulttest -run '^TestRecordFaultScenarios$$' -scrapes $(abspath $(SCRAPES))
 
 fuzz: ## fuzz every target for FUZZTIME (10s each)
 	@GO='$(GO)' tools/fuzz.sh $(FUZZTIME)

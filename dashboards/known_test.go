@@ -84,7 +84,7 @@ func loadKnown(t *testing.T) known {
 // release that has it.
 func (k known) addRelease(t *testing.T, release string) {
 	t.Helper()
-	for line := range strings.Lines(text(t, "../internal/ruletest/testdata/exposition/etcd-"+release+".txt")) {
+	for line := range strings.Lines(text(t, "../internal/tests/ruletest/testdata/exposition/etcd-"+release+".txt")) {
 		f := strings.Fields(line)
 		if len(f) < 2 || f[0] == "#" {
 			continue

@@ -74,7 +74,7 @@ AS_ROOT = $(if $(SUDO),-exec "$(SUDO) --preserve-env env 'PATH=$$PATH' 'HOME=$$H
 test-release: PLATFORMS = linux/$(ARCH)
 test-release: ## install the packages, an archive and the module outside the checkout, and run each against etcd (as root, or with SUDO=sudo)
 	$(MAKE) release PLATFORMS='$(PLATFORMS)'
-	ETCD_MONITOR_RELEASE='$(CURDIR)/.release' $(ALL_TIERS) $(GO) test $(AS_ROOT) -count 1 -v -timeout 30m -run '^Test(Release|Systemd)' ./internal/deploytest
+	ETCD_MONITOR_RELEASE='$(CURDIR)/.release' $(ALL_TIERS) $(GO) test $(AS_ROOT) -count 1 -v -timeout 30m -run '^Test(Release|Systemd)' ./internal/tests/deploytest
 
 # The release workflow calls the following targets. They need gh, docker, helm and GH_TOKEN. New
 # GitHub packages are private, so make the image and the chart public after the first release.

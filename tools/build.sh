@@ -28,7 +28,7 @@ cyclonedx-gomod) module=packaging package=github.com/CycloneDX/cyclonedx-gomod/c
 # only static, file and HTTP discovery, which remain.
 promtool | prometheus) module=prometheus package=github.com/prometheus/prometheus/cmd/$name tags=remove_all_sd ;;
 alertmanager | amtool) module=alertmanager package=github.com/prometheus/alertmanager/cmd/$name ;;
-# The Prometheus and Alertmanager libraries running on a simulated clock, for internal/faulttest.
+# The Prometheus and Alertmanager libraries running on a simulated clock, for internal/tests/faulttest.
 prometheus-replay | alertmanager-replay) module=${name%-replay} package=./replay unused= ;;
 # The oldest version that supports the bundled configuration.
 alertmanager027) module=alertmanager027 package=github.com/prometheus/alertmanager/cmd/alertmanager ;;

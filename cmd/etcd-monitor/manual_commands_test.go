@@ -164,7 +164,7 @@ func (f *lineFinder) inFiles(t *testing.T) []shownLine {
 
 // productFiles returns the files of the repository that match, without those of tests.
 func productFiles(t *testing.T, pattern *regexp.Regexp) []string {
-	ofTests := regexp.MustCompile(`^(\.\w+|bin|tools|internal/(repotest|testsupport))$|(^|/)(testdata|tests)$`)
+	ofTests := regexp.MustCompile(`^(\.\w+|bin|tools|internal/testsupport)$|(^|/)(testdata|tests)$`)
 	var files []string
 	etcdtest.OK(t, filepath.WalkDir(repo, func(path string, d fs.DirEntry, err error) error {
 		name := strings.TrimPrefix(filepath.ToSlash(path), repo+"/")

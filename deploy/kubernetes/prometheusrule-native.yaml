@@ -849,7 +849,7 @@ spec:
             unless on (cluster, job, instance, server_id) label_replace(etcd_network_active_peers == 0, "server_id", "$1", "Remote", "(.*)")
 
         # The longest round trip that a read through the member needs.
-        # Tested in internal/ruletest/regions_test.go.
+        # Tested in internal/tests/ruletest/regions_test.go.
         - record: etcd_server:quorum_round_trip_seconds
           expr: |-
             max by (cluster, job, via, instance) (
@@ -1555,7 +1555,7 @@ spec:
             # All other members get the value 0.
             or on (cluster, job, via, instance, pod, member) 0 * etcd_server:db_data_ratio
 
-        # Tested in rules/tests/native_filling.yml and internal/ruletest/filling_test.go.
+        # Tested in rules/tests/native_filling.yml and internal/tests/ruletest/filling_test.go.
         - record: etcd_server:db_fast_fill_seconds
           expr: |-
             (
@@ -2153,7 +2153,7 @@ spec:
               or 0 * last_over_time(ALERTS{alertname=~"Etcd.+",origin="native",severity="warning",kind!="warning_returned",alertstate="firing"}[7m])
             , "name", "$1", "alertname", "(.*)"))
 
-        # Generated from the inhibition rules by `go test ./internal/ruletest -run TestMutedRecords -update`.
+        # Generated from the inhibition rules by `go test ./internal/tests/ruletest -run TestMutedRecords -update`.
         - record: etcd_server:warning_muted
           expr: |-
             group by (cluster, alertname, name, origin, kind, type, via, member, instance, pod, method, missing, peer, server_id) (

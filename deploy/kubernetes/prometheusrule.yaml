@@ -1205,7 +1205,7 @@ spec:
         # compared with the free quota.
         # The first two branches use the file size, in which compaction causes no saw-tooth. The third
         # looks only 18 minutes ahead, because the growth between two hourly compactions looks the same.
-        # Tested in rules/tests/exporter_filling.yml and internal/ruletest/filling_test.go.
+        # Tested in rules/tests/exporter_filling.yml and internal/tests/ruletest/filling_test.go.
         - record: etcd_monitor:db_fast_fill_seconds
           expr: |-
             (
@@ -1547,7 +1547,7 @@ spec:
         # The part of the bad probes that is due to one restart between two scrapes. These probes still
         # use up the error budget, because the restart may be the first of a crash loop. For the same
         # reason, the alerts subtract them only when `for` is about to elapse.
-        # Tested in internal/ruletest/restarts_test.go.
+        # Tested in internal/tests/ruletest/restarts_test.go.
         - record: etcd_monitor:probes_restart:rate5m
           expr: |-
             (
@@ -3420,7 +3420,7 @@ spec:
         # With one scrape of /probe for each cluster, an exporter and its clusters are separate targets,
         # and no label connects them. These are the clusters' targets, until an hour after their removal.
         # The value is the time when they last responded.
-        # Tested in internal/ruletest/probe_targets_test.go.
+        # Tested in internal/tests/ruletest/probe_targets_test.go.
         - record: etcd_monitor:probe_target
           expr: |-
             max by (cluster, job, instance) (
@@ -3564,7 +3564,7 @@ spec:
               or 0 * last_over_time(ALERTS{alertname=~"Etcd.+",origin="exporter",severity="warning",kind!="warning_returned",alertstate="firing"}[7m])
             , "name", "$1", "alertname", "(.*)"))
 
-        # Generated from the inhibition rules by `go test ./internal/ruletest -run TestMutedRecords -update`.
+        # Generated from the inhibition rules by `go test ./internal/tests/ruletest -run TestMutedRecords -update`.
         - record: etcd_monitor:warning_muted
           expr: |-
             group by (cluster, alertname, name, origin, kind, type, member, job, instance, op, endpoint, file, subject, code, collector, missing, peer, reason) (

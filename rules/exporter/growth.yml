@@ -44,7 +44,7 @@ groups:
       # compared with the free quota.
       # The first two branches use the file size, in which compaction causes no saw-tooth. The third
       # looks only 18 minutes ahead, because the growth between two hourly compactions looks the same.
-      # Tested in rules/tests/exporter_filling.yml and internal/ruletest/filling_test.go.
+      # Tested in rules/tests/exporter_filling.yml and internal/tests/ruletest/filling_test.go.
       - record: etcd_monitor:db_fast_fill_seconds
         expr: |-
           (

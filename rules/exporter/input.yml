@@ -94,7 +94,7 @@ groups:
       # With one scrape of /probe for each cluster, an exporter and its clusters are separate targets,
       # and no label connects them. These are the clusters' targets, until an hour after their removal.
       # The value is the time when they last responded.
-      # Tested in internal/ruletest/probe_targets_test.go.
+      # Tested in internal/tests/ruletest/probe_targets_test.go.
       - record: etcd_monitor:probe_target
         expr: |-
           max by (cluster, job, instance) (

@@ -18,7 +18,7 @@ groups:
       # The part of the bad probes that is due to one restart between two scrapes. These probes still
       # use up the error budget, because the restart may be the first of a crash loop. For the same
       # reason, the alerts subtract them only when `for` is about to elapse.
-      # Tested in internal/ruletest/restarts_test.go.
+      # Tested in internal/tests/ruletest/restarts_test.go.
       - record: etcd_monitor:probes_restart:rate5m
         expr: |-
           (

@@ -41,7 +41,7 @@ groups:
           # All other members get the value 0.
           or on (cluster, job, via, instance, pod, member) 0 * etcd_server:db_data_ratio
 
-      # Tested in rules/tests/native_filling.yml and internal/ruletest/filling_test.go.
+      # Tested in rules/tests/native_filling.yml and internal/tests/ruletest/filling_test.go.
       - record: etcd_server:db_fast_fill_seconds
         expr: |-
           (

@@ -265,7 +265,7 @@ groups:
           unless on (cluster, job, instance, server_id) label_replace(etcd_network_active_peers == 0, "server_id", "$1", "Remote", "(.*)")
 
       # The longest round trip that a read through the member needs.
-      # Tested in internal/ruletest/regions_test.go.
+      # Tested in internal/tests/ruletest/regions_test.go.
       - record: etcd_server:quorum_round_trip_seconds
         expr: |-
           max by (cluster, job, via, instance) (

@@ -1,4 +1,4 @@
-# A steady leak of watchers. internal/ruletest/watchers_test.go adds noise, rhythms, restarts and repairs.
+# A steady leak of watchers. internal/tests/ruletest/watchers_test.go adds noise, rhythms, restarts and repairs.
 rule_files: [../native/resources.yml]
 group_eval_order: [etcd-native-resources]
 evaluation_interval: 5m

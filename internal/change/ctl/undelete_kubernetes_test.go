@@ -11,7 +11,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// TestUndeleteSelectsKubernetesObjects covers the cases that need no API server. TestKubernetesUndeleteRestoresNamespaceAndCRD in internal/deploytest
+// TestUndeleteSelectsKubernetesObjects covers the cases that need no API server. TestKubernetesUndeleteRestoresNamespaceAndCRD in internal/tests/deploytest
 // uses a real one.
 func TestUndeleteSelectsKubernetesObjects(t *testing.T) {
 	suite.Integration(t)

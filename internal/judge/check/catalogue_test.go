@@ -139,7 +139,8 @@ func TestHealthyClusterHasNoFindings(t *testing.T) {
 func TestCheckIDsAreNotComparedAsStringLiterals(t *testing.T) {
 	files := token.NewFileSet()
 	err := filepath.WalkDir(filepath.Join(root, "internal"), func(path string, _ fs.DirEntry, err error) error {
-		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || strings.Contains(path, "testsupport") {
+		isForTests := strings.HasSuffix(path, "_test.go") || strings.Contains(filepath.ToSlash(path), "internal/tests") // also testsupport
+		if err != nil || !strings.HasSuffix(path, ".go") || isForTests {
 			return err
 		}
 

@@ -66,7 +66,7 @@ func (s *stage) askDashboards(t *testing.T, began time.Time, histograms string) 
 	}
 
 	for name, d := range allDashboards(t) {
-		if name == "apiserver" { // TestKubernetesManaged in internal/deploytest has an API server for it
+		if name == "apiserver" { // TestKubernetesManaged in internal/tests/deploytest has an API server for it
 			continue
 		}
 		i := &interview{t: t, name: name, Dashboard: d, stage: s, began: began, empty: empty, excused: maps.Clone(empty)}

@@ -21,13 +21,13 @@ import (
 var update = flag.Bool("update", false, "rewrite what is generated")
 
 // testdata is the path from the deploy directory to this package's test data.
-const testdata = "../internal/deploytest/testdata/"
+const testdata = "../internal/tests/deploytest/testdata/"
 
 func TestMain(m *testing.M) {
 	// This comes first, because a test binary that is started as an etcd member must not change directory again.
 	etcdtest.Main()
 
-	if err := changeDirectory("../../deploy"); err != nil {
+	if err := changeDirectory("../../../deploy"); err != nil {
 		panic(err)
 	}
 	os.Exit(withScratch(m))
@@ -88,7 +88,7 @@ func golden(t *testing.T, file string, want []byte) {
 		return
 	}
 	if !bytes.Equal(read(t, file), want) {
-		t.Errorf("%s is out of date: run make manifests, or go test ./internal/deploytest -run '^%s$' -update", file, t.Name())
+		t.Errorf("%s is out of date: run make manifests, or go test ./internal/tests/deploytest -run '^%s$' -update", file, t.Name())
 	}
 }
 

@@ -21,7 +21,7 @@ var noDrill = map[string]string{
 	"EtcdAPIServerWritesFailing#diagnosis":      needsAPIServer,
 }
 
-const needsAPIServer = "it needs an API server: TestKubernetesManaged in internal/deploytest runs its commands"
+const needsAPIServer = "it needs an API server: TestKubernetesManaged in internal/tests/deploytest runs its commands"
 
 // aboutData matches the alerts about members, space, deletions and backups.
 var aboutData = regexp.MustCompile(`Member|Learner|FaultTolerance|Database|Compaction|Defrag|KeysFell|Snapshot(Never|TooOld|Unproven)`)

@@ -111,7 +111,7 @@ const notRun = `
 
 ## Notifications
 
-[messages.txt](../internal/faulttest/testdata/messages.txt) lists the messages on each channel for these faults, with a reason for every alert after the first. It comes from a replay with both rule files and the Alertmanager configuration as they are shipped.
+[messages.txt](../internal/tests/faulttest/testdata/messages.txt) lists the messages on each channel for these faults, with a reason for every alert after the first. It comes from a replay with both rule files and the Alertmanager configuration as they are shipped.
 
 * **Recorded** are scrapes of a real exporter and its members, every 15 seconds: a minute before the fault, 90 seconds of it, and at least 90 after the repair. One cluster is **idle**, and a **busy** one gets ten reads and ten writes a second. **direct** is the busy one with members that are not scraped through the exporter; **vanishing** is the idle one, scraped directly, where a member that is down is no target.
 * **Extrapolated** is the last minute of each phase. Gauges keep their value, elections are not repeated, and other counters go on at the rate that both halves of that minute reached. That gives three hours before the fault (a day for the series of recording rules), 25 minutes of it (more if its alert needs that), and at least 15 after the repair, until no alert is left. Planned work keeps its recorded length.

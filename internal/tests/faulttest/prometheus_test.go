@@ -19,7 +19,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
 )
 
-const root = "../.."
+const root = "../../.."
 
 // prometheus is a real Prometheus with our rules.
 type prometheus struct {

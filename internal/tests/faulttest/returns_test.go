@@ -37,7 +37,7 @@ func TestWarningIsResentAfterResolvingWhileInhibited(t *testing.T) {
 	all := relapses(t)
 	posts := postsOfRelapses(t, all)
 
-	for _, config := range []string{ourRoutes(), "../../deploy/compose/alertmanager.yml"} {
+	for _, config := range []string{ourRoutes(), root + "/deploy/compose/alertmanager.yml"} {
 		announced, resolved := map[string]bool{}, map[string]bool{}
 		for _, m := range route(t, posts, config) {
 			labels, minute := m.Alerts[0].Labels, int(m.At.Sub(epoch).Minutes())

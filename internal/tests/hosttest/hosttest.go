@@ -8,8 +8,8 @@
 // produce a finding. TestSoakEtcdRejectsSettingsReportedAsFatal starts etcd with each value that the checks report as
 // fatal. Run the tests as root on Linux:
 //
-//	ETCDTEST_TIER=integration go test ./internal/testsupport/hosttest
-//	ETCD_MONITOR_SOAK=1 go test ./internal/testsupport/hosttest -run TestSoak -timeout 0
+//	ETCDTEST_TIER=integration go test ./internal/tests/hosttest
+//	ETCD_MONITOR_SOAK=1 go test ./internal/tests/hosttest -run TestSoak -timeout 0
 //
 // To use a different etcd 3.4 binary, set ETCD_MONITOR_ETCD_34 to its path.
 package hosttest

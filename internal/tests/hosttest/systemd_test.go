@@ -17,7 +17,7 @@ import (
 // bootSystemd gets a directory with files, and the name of a control group, in which the machine's own begin.
 const bootSystemd = `groups=/sys/fs/cgroup; [ ! -d $groups/unified ] || groups=$groups/unified
 mkdir "$groups/$1" && echo $$ >"$groups/$1/cgroup.procs" &&
-exec unshare --mount --net --pid --uts --ipc --cgroup --fork --kill-child ../../deploytest/testdata/systemd.sh "$0"`
+exec unshare --mount --net --pid --uts --ipc --cgroup --fork --kill-child ../deploytest/testdata/systemd.sh "$0"`
 
 var booted atomic.Int32
 

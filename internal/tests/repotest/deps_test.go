@@ -83,7 +83,7 @@ func TestProductDoesNotLinkEtcdServer(t *testing.T) {
 	}
 	args := []string{"-deps"}
 	for _, p := range listModule(t) {
-		if name, _ := short(p.ImportPath); !within(name, "internal/testsupport") && !within(name, "tools") {
+		if name, _ := short(p.ImportPath); !isForTests(name) {
 			args = append(args, p.ImportPath)
 		}
 	}

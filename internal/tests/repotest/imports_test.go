@@ -58,14 +58,14 @@ var layers = []struct {
 	{testSide, []string{"internal/testsupport/buildtest", "internal/testsupport/freeport", "internal/testsupport/limits", "internal/testsupport/simulated", "internal/testsupport/promise"}},
 	{testSide, []string{"internal/testsupport/etcdtest", "internal/testsupport/etcdtest/fake", "internal/testsupport/alerttest", "internal/testsupport/grafanatest", "internal/testsupport/oracle", "internal/testsupport/witness"}},
 	{testSide, []string{"internal/testsupport/staging"}},
-	{testSide, []string{"internal/testsupport/s3test", "internal/testsupport/drill", "internal/testsupport/incident", "internal/testsupport/checktest", "internal/testsupport/shelltest", "internal/testsupport/hosttest", "internal/testsupport/setups"}},
+	{testSide, []string{"internal/testsupport/s3test", "internal/tests/drill", "internal/testsupport/incident", "internal/testsupport/checktest", "internal/testsupport/shelltest", "internal/tests/hosttest", "internal/testsupport/setups"}},
 	{testSide, []string{"internal/testsupport/reporttest"}},
 	{"shared by test programs", []string{"tools/local"}},
 	{"test programs", []string{"tools/run", "tools/demo", "tools/benchcompare", "tools/mutate", "tools/testrun"}},
 	{"generators", []string{"tools/dashboards", "tools/rules"}},
-	{"the rules", []string{"internal/ruletest", "internal/faulttest"}}, // tests only
-	{"installation", []string{"internal/deploytest"}},                  // tests only
-	{"the repository", []string{"internal/repotest"}},                  // tests only
+	{"the rules", []string{"internal/tests/ruletest", "internal/tests/faulttest"}}, // tests only
+	{"installation", []string{"internal/tests/deploytest"}},                        // tests only
+	{"the repository", []string{"internal/tests/repotest"}},                        // tests only
 }
 
 // testSide is the layer that packages of the product may import in tests only,
@@ -97,9 +97,9 @@ var owners = []owner{
 	{library: "github.com/gdamore/tcell", packages: "internal/show/diagnose/top", instead: "what internal/show/diagnose/top shows"},
 	{library: "go.uber.org/zap", packages: "internal/base/logging internal/testsupport/etcdtest internal/testsupport/oracle", instead: "a *slog.Logger, or logging.SilentZap"},
 	{library: "github.com/alecthomas/kingpin", packages: "internal/cli internal/change/ctl cmd/etcd-monitor cmd/etcd-monitor-operator", instead: "an options struct"},
-	{library: "go.etcd.io/etcd/client", packages: "internal/collect/etcd internal/collect/observe internal/change/ops benchmark internal/testsupport/etcdtest internal/testsupport/oracle internal/testsupport/drill internal/testsupport/incident", instead: "what internal/collect/observe or internal/change/ops offers"},
+	{library: "go.etcd.io/etcd/client", packages: "internal/collect/etcd internal/collect/observe internal/change/ops benchmark internal/testsupport/etcdtest internal/testsupport/oracle internal/tests/drill internal/testsupport/incident", instead: "what internal/collect/observe or internal/change/ops offers"},
 	{library: "go.etcd.io/etcd/client/pkg/v3/fileutil", packages: "internal/diskbench", instead: "os"},
-	{library: "go.etcd.io/etcd/api", packages: "internal/collect/etcd internal/collect/observe internal/change/ops internal/change/ops/snapshot benchmark internal/testsupport/etcdtest internal/testsupport/etcdtest/fake internal/testsupport/drill internal/testsupport/witness tools/benchcompare", instead: "the types of internal/cluster"},
+	{library: "go.etcd.io/etcd/api", packages: "internal/collect/etcd internal/collect/observe internal/change/ops internal/change/ops/snapshot benchmark internal/testsupport/etcdtest internal/testsupport/etcdtest/fake internal/tests/drill internal/testsupport/witness tools/benchcompare", instead: "the types of internal/cluster"},
 	{library: "go.etcd.io/bbolt", packages: "internal/collect/datadir internal/testsupport/etcdtest", instead: "internal/collect/datadir"},
 	{library: "go.etcd.io/etcd/server", packages: "internal/testsupport/etcdtest", instead: "internal/testsupport/etcdtest, in tests", tests: true},
 	{library: "go.etcd.io/etcd/etcdctl", packages: "internal/change/ctl", instead: "the verb ctl"},
@@ -148,6 +148,11 @@ func short(path string) (string, bool) {
 func within(path, prefix string) bool {
 	rest, ok := strings.CutPrefix(path, prefix)
 	return ok && (rest == "" || rest[0] == '/')
+}
+
+// isForTests reports whether a package or a file is not part of the product.
+func isForTests(path string) bool {
+	return within(path, "tools") || within(path, "internal/tests") || within(path, "internal/testsupport")
 }
 
 // violations returns a message for every import that the tables do not allow.

@@ -53,7 +53,7 @@ func parseProduct(t *testing.T, positions *token.FileSet) map[string][]*ast.File
 	packages := map[string][]*ast.File{}
 	walk(t, func(path string, _ fs.DirEntry) {
 		path = filepath.ToSlash(path)
-		isSupport := strings.HasSuffix(path, "_test.go") || within(path, "tools") || within(path, "internal/testsupport")
+		isSupport := strings.HasSuffix(path, "_test.go") || isForTests(path)
 		if filepath.Ext(path) != ".go" || isSupport {
 			return
 		}

@@ -13,7 +13,7 @@ import (
 // promise every exported field and method of a newly reachable type. Nothing regenerates the list, so neither
 // make record-release nor make golden can extend it.
 func TestNoNewInternalTypeIsReachable(t *testing.T) {
-	const list = "internal/repotest/testdata/reachable.txt"
+	const list = "internal/tests/repotest/testdata/reachable.txt"
 	unlisted := internalTypes(exportedNames(t, importable(t)))
 
 	for line := range strings.Lines(read(t, list)) {

@@ -10,7 +10,7 @@ import (
 )
 
 // TestDocumentedAlertsMatchRules compares docs/alerts.md with the rules. After a change, run `go
-// test ./internal/ruletest -update` to rewrite it.
+// test ./internal/tests/ruletest -update` to rewrite it.
 func TestDocumentedAlertsMatchRules(t *testing.T) {
 	var b strings.Builder
 	b.WriteString(preface)

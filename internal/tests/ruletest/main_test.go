@@ -10,14 +10,14 @@ import (
 )
 
 // testdata is this package's directory of that name, seen from the directory rules.
-const testdata = "../internal/ruletest/testdata/"
+const testdata = "../internal/tests/ruletest/testdata/"
 
 // TestMain changes to the directory rules.
 // It also lets the test program serve as a member, for a plain go test that has not built one.
 func TestMain(m *testing.M) {
 	etcdtest.Main()
 
-	if err := os.Chdir("../../rules"); err != nil {
+	if err := os.Chdir("../../../rules"); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}

@@ -101,7 +101,7 @@ func TestRangeSelectorsSpanEnoughScrapes(t *testing.T) {
 
 var (
 	quotedAlert = regexp.MustCompile("`(Etcd\\w+)`")
-	linkedTest  = regexp.MustCompile(`\]\((\.\./(?:rules|internal/ruletest)/[\w/]+\.\w+)\)`)
+	linkedTest  = regexp.MustCompile(`\]\((\.\./(?:rules|internal/tests/ruletest)/[\w/]+\.\w+)\)`)
 )
 
 // The table of other bundles' flaws (docs/migrating.md) names existing alerts,

@@ -11,7 +11,7 @@ import (
 // TestNativeQuietDaysFixtureIsUpToDate generates tests/native_quiet.yml: the metrics of a
 // healthy etcd clusters on normal working days, which must not fire any alerts. Each has the name
 // of its day.
-// After a change, run `go test ./internal/ruletest -update` to rewrite it.
+// After a change, run `go test ./internal/tests/ruletest -update` to rewrite it.
 func TestNativeQuietDaysFixtureIsUpToDate(t *testing.T) {
 	t.Parallel()
 	var b strings.Builder

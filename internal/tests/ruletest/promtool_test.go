@@ -29,7 +29,7 @@ func golden(t *testing.T, file, want string) {
 		}
 	}
 	if got := read(t, file); got != want {
-		t.Errorf("%s is out of date: run go test ./internal/ruletest -run '^%s$' -update, and read the diff", file, t.Name())
+		t.Errorf("%s is out of date: run go test ./internal/tests/ruletest -run '^%s$' -update, and read the diff", file, t.Name())
 	}
 }
 

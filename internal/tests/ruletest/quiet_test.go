@@ -11,7 +11,7 @@ import (
 
 // TestExporterQuietDaysFixtureIsUpToDate generates tests/exporter_quiet.yml: the metrics of a healthy
 // cluster on normal working days, which must not fire any alerts. After a
-// change, run `go test ./internal/ruletest -update` to rewrite it.
+// change, run `go test ./internal/tests/ruletest -update` to rewrite it.
 func TestExporterQuietDaysFixtureIsUpToDate(t *testing.T) {
 	var b strings.Builder
 	b.WriteString(quietPreface)

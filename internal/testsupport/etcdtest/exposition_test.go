@@ -20,7 +20,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-var update = flag.Bool("update", false, "rewrite internal/ruletest/testdata/exposition")
+var update = flag.Bool("update", false, "rewrite internal/tests/ruletest/testdata/exposition")
 
 const snapshotCount = 500 // entries between snapshots
 
@@ -29,7 +29,7 @@ const snapshotCount = 500 // entries between snapshots
 var ofEtcd = regexp.MustCompile(`^(etcd|grpc|os|process)_|^go_sched_gomaxprocs_threads$`)
 
 // TestSoakEtcdMetricsMatchGoldenFiles compares the metric names, types and label names that each etcd release
-// exports with the files in internal/ruletest/testdata/exposition. It has to observe a snapshot while it is
+// exports with the files in internal/tests/ruletest/testdata/exposition. It has to observe a snapshot while it is
 // being sent, which can fail on a busy machine.
 func TestSoakEtcdMetricsMatchGoldenFiles(t *testing.T) {
 	if !*update {
@@ -38,7 +38,7 @@ func TestSoakEtcdMetricsMatchGoldenFiles(t *testing.T) {
 	for _, release := range []string{"3.4", "3.5", "3.6", "3.7"} {
 		t.Run(release, func(t *testing.T) {
 			t.Parallel()
-			golden := filepath.Join("../../../internal/ruletest/testdata/exposition", "etcd-"+release+".txt")
+			golden := filepath.Join("../../../internal/tests/ruletest/testdata/exposition", "etcd-"+release+".txt")
 			got := eventful(t, release)
 			if *update {
 				OK(t, os.WriteFile(golden, []byte(strings.Join(got, "\n")+"\n"), 0o644))

@@ -13,9 +13,9 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/tests/hosttest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
-	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/hosttest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/promise"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )

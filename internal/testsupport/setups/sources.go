@@ -25,7 +25,7 @@ func readSources(t testing.TB) []Settings {
 	all := fromManifest(t, "chart", read(t, root, "deploy/kubernetes/kubeadm.yaml"))
 	all = append(all, Settings{Source: "defaults"}, fromFile(t, "package", read(t, root, "deploy/package/etcd-monitor.yml")))
 
-	// These manifests are the chart rendered with each preset. internal/deploytest keeps them up to date.
+	// These manifests are the chart rendered with each preset. internal/tests/deploytest keeps them up to date.
 	manifests, err := os.ReadDir(filepath.Join(root, "deploy/kubernetes"))
 	must(t, err)
 	for _, m := range manifests {

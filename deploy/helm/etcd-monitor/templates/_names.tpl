@@ -1,4 +1,4 @@
-{{/* Names and labels. They must not change for existing installations: see internal/deploytest/names_test.go. */}}
+{{/* Names and labels. They must not change for existing installations: see internal/tests/deploytest/names_test.go. */}}
 
 {{/* The value of the app.kubernetes.io/name label. */}}
 {{- define "etcd-monitor.application" -}}

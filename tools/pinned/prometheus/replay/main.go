@@ -26,7 +26,7 @@ import (
 	"github.com/prometheus/prometheus/rules"
 )
 
-// input is written by internal/faulttest.
+// input is written by internal/tests/faulttest.
 type input struct {
 	First              time.Time // of the first scrape
 	Scrape, Evaluation time.Duration
