@@ -64,9 +64,15 @@ GREP_TESTS = grep -r --include='*_test.go' --exclude-dir='.?*'
 # The packages that test compatibility with released versions.
 PROMISES = $$($(GREP_TESTS) -l '^func TestPromise' . | xargs -n1 dirname | sort -u)
 
+# A line that begins with "##@" names the group of the targets below it. Groups are listed in the
+# order in which they first appear.
+##@ Everyday
 .PHONY: help
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  %-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' ' \
+		/^##@ / { group = substr($$0, 5); if (!(group in rows)) { order[++groups] = group; rows[group] = "" } } \
+		/^[a-z-]+:.*## / { rows[group] = rows[group] sprintf("  %-18s %s\n", $$1, $$2) } \
+		END { for (i = 1; i <= groups; i++) printf "%s%s\n%s", (i > 1 ? "\n" : ""), order[i], rows[order[i]] }' $(MAKEFILE_LIST)
 
 .PHONY: build
 build: ## build bin/etcd-monitor
@@ -117,6 +123,7 @@ PROCESSORS = "$$(getconf _NPROCESSORS_ONLN)"
 # For targets that choose their tests by name.
 ALL_TIERS = ETCDTEST_TIER=all
 
+##@ The full suite
 test-race: test-programs ## run the basic tests of all packages with the race detector
 	@$(FIND_RACE); $(TESTRUN) $(call in_part,race) -p $(PROCESSORS) $(PACKAGES) -- -count 1 -vet off $$race
 
@@ -159,9 +166,11 @@ test-operator: test-programs ## test the Kubernetes guide on the real Prometheus
 	@for t in prometheus-operator prometheus alertmanager amtool; do tools/build.sh $$t; done
 	$(KUBERNETES) $(ALL_TIERS) ETCD_MONITOR_TEST_OPERATOR=1 $(GO) test -count 1 -v -timeout 40m -run '^TestGuideOnOperator$$' ./internal/tests/deploytest
 
+##@ Generated files
 manifests: ## generate deploy/kubernetes/*.yaml from the chart
 	$(KUBERNETES) $(ALL_TIERS) $(GO) test -count 1 -run '^Test(Chart|Manifests)' -skip '^TestChartVersion$$' ./internal/tests/deploytest -update
 
+##@ The full suite
 # The test turns off downloads, so the modules must be in the cache beforehand.
 .PHONY: test-powershell
 test-powershell: ## test every build.ps1 command on Linux (needs pwsh); SHORT=1 skips the project's cross builds and tests
@@ -176,6 +185,7 @@ test-wine: ## test the Windows binary under Wine against real etcd (needs Linux,
 	$(ALL_TIERS) $(COMPILE) test -tags wine -exec '"$(CURDIR)/tools/wine.sh"' -vet off -count 1 -v -timeout 100m \
 		-run '$(or $(value RUN),^TestWine)' ./internal/tests/deploytest
 
+##@ Programs for tests
 .PHONY: tools rule-tools etcd-versions test-packages
 rule-tools: # the programs that the tests of rules and dashboards run
 	@for t in promtool prometheus amtool prometheus-replay alertmanager-replay; do tools/build.sh $$t; done
@@ -198,10 +208,12 @@ test-packages: ## install the Debian packages that some tests require (needs roo
 wine-packages: ## install the Debian packages that test-wine requires (needs root or sudo)
 	@tools/packages.sh wine
 
+##@ The full suite
 .PHONY: vet-others
 vet-others: ## run go vet for Windows and macOS
 	@for os in windows darwin; do (set -x; GOOS=$$os $(GO) vet ./...); done
 
+##@ Everyday
 .PHONY: lint fmt
 lint: ## run the pinned golangci-lint (its first build takes minutes)
 	$(LINT) run --allow-parallel-runners ./...
@@ -216,6 +228,7 @@ generate: ## generate the rule files, dashboards/*.json and their copies in the 
 	$(COMPILE) run ./tools/dashboards
 	$(COMPILE) test -vet off ./internal/tests/deploytest -run '^TestChartCopiesMatchBundledFiles$$' -update
 
+##@ Generated files
 scenes: ## record the series that the dashboard tests replay (twelve minutes)
 	$(ALL_TIERS) $(GO) test -count 1 -timeout 30m ./dashboards -run '^TestRecordScenes$$' -record
 
@@ -231,10 +244,13 @@ page-pictures: tools ## take status page screenshots from real data (a quarter o
 golden: ## update golden files and generated documents; review the diff
 	$(COMPILE) run ./tools/testrun -update -timeout $(TIMEOUT) -run '$(value RUN)' $(PACKAGES) -- -vet off
 
+docs: golden ## regenerate docs/ from the code (same as golden)
+
 .PHONY: check-generated
 check-generated: golden ## fail if a generated file in the last commit is outdated
 	git diff --exit-code
 
+##@ Releasing
 # A recorded release's name begins with the date, because releases are read in name order.
 RELEASE = $(shell git log -1 --format=%cs)_$(VERSION)
 record-release: ## record the interfaces that later versions must keep, in internal/testsupport/promise
@@ -245,8 +261,7 @@ record-release: ## record the interfaces that later versions must keep, in inter
 	mv internal/testsupport/promise/corrections.txt internal/testsupport/promise/released/$(RELEASE)/lost.txt
 	grep '^#' internal/testsupport/promise/released/$(RELEASE)/lost.txt > internal/testsupport/promise/corrections.txt
 
-docs: golden ## regenerate docs/ from the code (same as golden)
-
+##@ Long tests and measurements
 .PHONY: bench bench-compare loadtest drills soak faults faults-record fuzz coverage
 bench: ## run the microbenchmarks
 	$(ALL_TIERS) $(GO) test -run '^$$' -bench . -benchmem ./...
@@ -289,6 +304,7 @@ coverage: tools ## run all tests, write coverage.html, print the total
 mutate-rules: tools ## run mutation tests on the rules; the tests must detect 95% of the changes
 	$(GO) run ./tools/mutate rules/etcd-monitor.rules.yml rules/etcd-native.rules.yml
 
+##@ Everyday
 .PHONY: clean
 clean: ## remove build output but keep caches
 	rm -rf bin .build .release .tarballs coverage.out coverage.html

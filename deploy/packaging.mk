@@ -7,6 +7,7 @@ IMAGE ?= ghcr.io/$(OWNER)/etcd-monitor
 PREFIX ?= /usr/local
 PLATFORMS = linux/amd64 linux/arm64 linux/ppc64le linux/s390x darwin/amd64 darwin/arm64 windows/amd64 windows/arm64
 
+##@ Building and installing
 .PHONY: all build-linux build-windows build-all
 all: clean deps build test ## run clean, deps, build and test
 
@@ -29,6 +30,7 @@ $(PREFIX)/etcd-monitor $(PREFIX)/etcd-monitor-operator:
 	$(BUILD) -o $@$(if $(filter windows,$(GOOS)),.exe) ./cmd/$(@F)
 endif
 
+##@ Releasing
 .PHONY: crossbuild linked-licenses tarballs release reproducible
 # The build user and branch are fixed, so that two builds of the same commit are identical.
 crossbuild: BUILD_USER = release
@@ -121,6 +123,7 @@ licenses: ## write the licences of all linked modules to docs/dependencies.md
 vulncheck: ## check the linked code for known vulnerabilities (needs internet access)
 	$(GO) run golang.org/x/vuln/cmd/govulncheck@v1.9.0 ./...
 
+##@ Building and installing
 .PHONY: deps deps-update
 deps: ## download the modules and check them against go.sum
 	$(GO) mod download
@@ -148,6 +151,7 @@ API_PORT ?= 8080
 HEALTH_INTERVAL ?= 30s
 METRICS_INTERVAL ?= 10s
 
+##@ Your own cluster, and Docker
 .PHONY: run-custom benchmark
 run-custom: build ## monitor ENDPOINTS on API_PORT with HEALTH_INTERVAL and METRICS_INTERVAL
 	bin/etcd-monitor --endpoints=$(ENDPOINTS) --api-port=$(API_PORT) \
