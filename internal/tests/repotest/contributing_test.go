@@ -4,39 +4,9 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 )
-
-var packageRow = regexp.MustCompile("(?m)^\\| ([^|`]+) \\| `([^`]+)` \\| [^|]+ \\|$")
-
-// TestCodeTourListsPackagesInLayerOrder: docs/code-tour.md has the packages of layers, with their layers and in their order.
-func TestCodeTourListsPackagesInLayerOrder(t *testing.T) {
-	var want, got []string
-	for _, l := range layers {
-		for _, name := range l.packages {
-			want = append(want, "| "+l.name+" | `"+strings.TrimPrefix(name, "planned:")+"` |")
-		}
-	}
-	for _, row := range packageRow.FindAllStringSubmatch(documents(t)["docs/code-tour.md"], -1) {
-		got = append(got, "| "+row[1]+" | `"+row[2]+"` |")
-	}
-
-	for _, row := range want {
-		if !slices.Contains(got, row) {
-			t.Errorf("docs/code-tour.md lacks the row %s", row)
-		}
-	}
-	for _, row := range got {
-		if !slices.Contains(want, row) {
-			t.Errorf("docs/code-tour.md has the row %s, which is not in the layers of imports_test.go", row)
-		}
-	}
-	if !t.Failed() && !slices.Equal(got, want) {
-		t.Errorf("the rows of docs/code-tour.md must be in this order, each once:\n%s", strings.Join(want, "\n"))
-	}
-}
 
 // TestContributorDocsMentionOnlyExistingPaths checks the documents that lead a contributor through the code.
 func TestContributorDocsMentionOnlyExistingPaths(t *testing.T) {
@@ -46,7 +16,7 @@ func TestContributorDocsMentionOnlyExistingPaths(t *testing.T) {
 	}
 
 	texts := documents(t)
-	for _, name := range append(pages, "CONTRIBUTING.md", "docs/how-it-works.md") {
+	for _, name := range append(pages, "CONTRIBUTING.md", pictureFile, "tools/README.md", "docs/how-it-works.md") {
 		if texts[name] == "" {
 			t.Errorf("%s does not exist", name)
 		}

@@ -48,7 +48,7 @@ func listModule(t *testing.T) []listed {
 }
 
 func TestImportsFollowLayerRules(t *testing.T) {
-	for _, violation := range violations(listModule(t)) {
+	for _, violation := range violations(readFolderOrder(t), listModule(t)) {
 		t.Error(violation)
 	}
 }
@@ -115,29 +115,30 @@ func TestBinariesDoNotLinkAWSMetadataClient(t *testing.T) {
 	}
 }
 
-// Every package is in one layer only, and the other tables name no package
-// without a layer.
-func TestEachListedPackageIsInExactlyOneLayer(t *testing.T) {
-	seen := map[string]bool{}
-	for _, l := range layers {
-		for _, name := range l.packages {
-			name = strings.TrimPrefix(name, "planned:")
-			if seen[name] {
-				t.Errorf("%s is in two layers", name)
-			}
-			seen[name] = true
-		}
+// A rule about a package that has been moved or deleted would silently stop working.
+func TestImportRulesNameOnlyExistingPackages(t *testing.T) {
+	var existing []string
+	for _, p := range listModule(t) {
+		name, _ := short(p.ImportPath)
+		existing = append(existing, name)
 	}
+
+	named := slices.Clone(pure)
 	for _, o := range owners {
-		for name := range strings.FieldsSeq(o.packages) {
-			if !seen[name] {
-				t.Errorf("the owner of %s, %s, is in no layer", o.library, name)
-			}
+		named = append(named, strings.Fields(o.packages)...)
+	}
+	for _, f := range forbidden {
+		named = append(named, f.from, f.to)
+	}
+	for _, name := range named {
+		if !slices.Contains(existing, name) {
+			t.Errorf("imports_test.go names %s, which does not exist", name)
 		}
 	}
-	for _, name := range pure {
-		if !seen[name] {
-			t.Errorf("%s is in no layer", name)
+
+	for _, folder := range slices.Concat(readFolderOrder(t)...) {
+		if !slices.ContainsFunc(existing, func(name string) bool { return folderOf(name) == folder }) {
+			t.Errorf("%s shows the folder %s, which does not exist", pictureFile, folder)
 		}
 	}
 }

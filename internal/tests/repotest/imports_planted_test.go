@@ -1,34 +1,14 @@
 package repotest
 
 import (
-	"slices"
 	"strings"
 	"testing"
 )
 
-// validModule returns a module without violations: every package that must exist.
-func validModule() []listed {
-	var all []listed
-	for _, l := range layers {
-		for _, name := range l.packages {
-			if !strings.HasPrefix(name, "planned:") {
-				all = append(all, listed{ImportPath: strings.TrimSuffix(module+"/"+name, "/.")})
-			}
-		}
-	}
-	return all
-}
-
-// importing returns a valid module in which the package name has the given imports.
-func importing(name string, add listed) []listed {
-	all := validModule()
-	i := slices.IndexFunc(all, func(p listed) bool { return p.ImportPath == module+"/"+name })
-	if i < 0 {
-		i, all = len(all), append(all, listed{ImportPath: module + "/" + name})
-	}
-	add.ImportPath = all[i].ImportPath
-	all[i] = add
-	return all
+// importing returns a module whose only package has the given name and imports.
+func importing(name string, p listed) []listed {
+	p.ImportPath = module + "/" + name
+	return []listed{p}
 }
 
 func TestImportCheckReportsForbiddenImports(t *testing.T) {
@@ -43,20 +23,18 @@ func TestImportCheckReportsForbiddenImports(t *testing.T) {
 		packages []listed
 		want     string // "": no violation
 	}{
-		{"valid", validModule(), ""},
 		{"down", importing("collector", listed{Imports: ours("internal/collect/etcd", "internal/cluster")}), ""},
-		{"up", importing("internal/collect/etcd", listed{Imports: ours("collector")}), "never sideways"},
-		{"sideways", importing("internal/change/ops", listed{Imports: ours("collector")}), "never sideways"},
-		{"lowest layer sideways", importing("internal/config", listed{Imports: ours("internal/cluster")}), "never sideways"},
-		{"child to parent", importing("internal/keep/store/sql", listed{Imports: ours("internal/keep/store")}), ""},
-		{"parent to child", importing("internal/keep/store", listed{Imports: ours("internal/keep/store/sql")}), "never sideways"},
-		{"up in a test", importing("internal/collect/etcd", listed{XTestImports: ours("internal/run/app")}), "never sideways"},
+		{"up", importing("internal/collect/etcd", listed{Imports: ours("collector")}), "is not below"},
+		{"sideways", importing("internal/fleet", listed{Imports: ours("internal/cli")}), "is not below"},
+		{"lowest layer sideways", importing("internal/config", listed{Imports: ours("internal/cluster")}), "is not below"},
+		{"I/O in judge", importing("internal/judge/check", listed{Imports: []string{"net/http"}}), "no I/O"},
+		{"own folder", importing("internal/keep/store/sql", listed{Imports: ours("internal/keep/store")}), ""},
+		{"up in a test", importing("internal/collect/etcd", listed{XTestImports: ours("internal/run/app")}), "is not below"},
 		{"own package in a test", importing("collector", listed{XTestImports: ours("collector", "internal/testsupport/etcdtest")}), ""},
 		{"test support in the product", importing("internal/run/app", listed{Imports: ours("internal/testsupport/etcdtest")}), "outside its tests"},
 		{"test support in a test program", importing("tools/run", listed{Imports: ours("internal/testsupport/etcdtest", "internal/run/app")}), ""},
 		{"down, but forbidden", importing("internal/change/ctl", listed{Imports: ours("benchmark/jobs")}), "must not depend on the benchmark"},
-		{"unknown package", importing("internal/helper", listed{}), "missing in the table"},
-		{"missing package", validModule()[1:], "no such package"},
+		{"unknown package", importing("internal/helper", listed{}), "missing in the picture"},
 		{"library of another package", importing("internal/run/app", listed{Imports: []string{"github.com/alecthomas/kingpin/v2"}}), "which only internal/cli internal/change/ctl cmd/etcd-monitor cmd/etcd-monitor-operator may import"},
 		{"library of this package", importing("cmd/etcd-monitor", listed{Imports: []string{"github.com/alecthomas/kingpin/v2"}}), ""},
 		{"zap", importing("internal/collect/etcd", listed{Imports: []string{"go.uber.org/zap/zapcore"}}), "logging.SilentZap"},
@@ -73,7 +51,7 @@ func TestImportCheckReportsForbiddenImports(t *testing.T) {
 		{"pure", importing("internal/cluster", listed{Imports: []string{"sort", "golang.org/x/sync/errgroup"}}), "standard library"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			got := violations(tt.packages)
+			got := violations(readFolderOrder(t), tt.packages)
 			switch {
 			case tt.want == "" && len(got) > 0:
 				t.Errorf("violations %q, want none", got)

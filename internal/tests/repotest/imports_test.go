@@ -8,74 +8,10 @@ import (
 
 const module = "github.com/etcd-monitor/etcd-monitor"
 
-// layers, lowest first, as in the table in docs/code-tour.md: a package may import packages of lower layers only, not
-// of its own. A package in a subdirectory of another one may also import that
-// one. Packages marked "planned:" need not exist yet.
-var layers = []struct {
-	name     string
-	packages []string
-}{
-	{"patterns", []string{"internal/base/lazyregexp"}},
-	{"text", []string{"internal/base/textfile"}},
-	{"formats", []string{"internal/base/wire", "internal/base/display", "internal/collect/cgroup", "internal/collect/etcdlog", "internal/base/promql", "internal/alerting/yamlnode"}},
-	{"platforms", []string{"internal/base/platform"}},
-	{"basics", []string{
-		"docs", "internal/base/kubernetes", "internal/base/background", "internal/cluster", "internal/base/compress", "internal/config", "internal/base/disk", "internal/base/logging", "internal/base/webclient", "api/etcd/v1alpha1",
-	}},
-	{"rule files", []string{"internal/alerting/rulefile"}},
-	{"alerting", []string{"internal/alerting/routing", "internal/alerting/filecheck"}},
-	{"this host", []string{"internal/host"}},
-	{"connections", []string{"internal/change/undelete/cascade", "internal/judge/cause", "internal/collect/datadir", "internal/judge/space", "internal/collect/etcd", "internal/pushgateway", "internal/keep/backup/objectstore/access"}},
-	{"checks", []string{"internal/judge/check", "internal/collect/local"}},
-	{"observation", []string{"internal/collect/observe", "internal/judge/logs"}},
-	{"member metrics", []string{"internal/collect/membermetrics"}},
-	{"storage and discovery", []string{
-		"internal/collect/discover", "internal/collect/census", "internal/keep/backup", "internal/keep/backup/objectstore",
-		"internal/keep/store", "internal/keep/store/sql", "internal/keep/store/prometheus",
-	}},
-	{"fleet and flags", []string{"internal/fleet", "internal/cli"}},
-	{"benchmark engines", []string{"benchmark/rpc", "benchmark/rpc/internal/socket"}},
-	{"benchmark engines", []string{"benchmark/rpc/grpc"}},
-	{"lean benchmark engine", []string{"benchmark/rpc/h2"}}, // its tests compare it with grpc
-	{"features", []string{
-		"collector", "benchmark", "rules", "dashboards", "internal/show/alert",
-		"internal/change/ops", "internal/change/ops/snapshot", "internal/show/diagnose", "internal/show/diagnose/top", "internal/show/explain",
-		"internal/show/diagnose/exporter",
-	}},
-	{"benchmark jobs", []string{"benchmark/jobs", "benchmark/h2", "internal/diskbench"}},
-	{"Prometheus check", []string{"internal/promcheck"}},
-	{"bundle", []string{"internal/show/bundle"}},
-	{"lost data", []string{"internal/change/recovery", "internal/change/undelete"}},
-	{"remedies and ctl", []string{"internal/change/remedy", "internal/change/ctl"}},
-	{"server", []string{"internal/httpserver"}},
-	{"web pages", []string{"internal/show/api/page"}},
-	{"API", []string{"internal/show/api"}},
-	{"app", []string{"internal/run/app"}},
-	{"Kubernetes operator", []string{"internal/run/operator"}},
-	{"cmd", []string{"cmd/etcd-monitor", "cmd/etcd-monitor-operator"}},
-	{"module root", []string{"."}},
-	{testSide, []string{"internal/testsupport/suite"}},
-	{testSide, []string{"internal/testsupport/buildtest", "internal/testsupport/freeport", "internal/testsupport/limits", "internal/testsupport/simulated", "internal/testsupport/promise"}},
-	{testSide, []string{"internal/testsupport/etcdtest", "internal/testsupport/etcdtest/fake", "internal/testsupport/alerttest", "internal/testsupport/grafanatest", "internal/testsupport/oracle", "internal/testsupport/witness"}},
-	{testSide, []string{"internal/testsupport/staging"}},
-	{testSide, []string{"internal/testsupport/s3test", "internal/tests/drill", "internal/testsupport/incident", "internal/testsupport/checktest", "internal/testsupport/shelltest", "internal/tests/hosttest", "internal/testsupport/setups"}},
-	{testSide, []string{"internal/testsupport/reporttest"}},
-	{"shared by test programs", []string{"tools/local"}},
-	{"test programs", []string{"tools/run", "tools/demo", "tools/benchcompare", "tools/mutate", "tools/testrun"}},
-	{"generators", []string{"tools/dashboards", "tools/rules"}},
-	{"the rules", []string{"internal/tests/ruletest", "internal/tests/faulttest"}}, // tests only
-	{"installation", []string{"internal/tests/deploytest"}},                        // tests only
-	{"the repository", []string{"internal/tests/repotest"}},                        // tests only
-}
-
-// testSide is the layer that packages of the product may import in tests only,
-// because it contains etcd's server.
-const testSide = "test support"
-
 // pure lists packages that may import only the standard library.
 var pure = []string{"internal/cluster"}
 
-// forbidden lists imports that the layers would allow. A row also applies to the packages below
+// forbidden lists imports that the order of the folders would allow. A row also applies to the packages below
 // these directories.
 var forbidden = []struct{ from, to, why string }{
 	{from: "internal/change/ctl", to: "benchmark", why: "a backup must not depend on the benchmark: use internal/pushgateway"},
@@ -155,47 +91,36 @@ func isForTests(path string) bool {
 	return within(path, "tools") || within(path, "internal/tests") || within(path, "internal/testsupport")
 }
 
-// violations returns a message for every import that the tables do not allow.
-func violations(packages []listed) []string {
+// violations returns a message for every import that the order of the folders or the tables here do not allow.
+func violations(order folderOrder, packages []listed) []string {
 	var out []string
-	rank := map[string]int{} // by short path
-	exists := map[string]bool{}
 	for _, p := range packages {
 		name, _ := short(p.ImportPath)
-		exists[name] = true
-	}
-	for i, l := range layers {
-		for _, name := range l.packages {
-			name, planned := strings.CutPrefix(name, "planned:")
-			rank[name] = i
-			if !planned && !exists[name] {
-				out = append(out, fmt.Sprintf("%s is in the table of layers, but there is no such package", name))
-			}
-		}
-	}
-	for _, p := range packages {
-		name, ours := short(p.ImportPath)
-		if _, known := rank[name]; !ours || !known {
-			out = append(out, fmt.Sprintf("%s is missing in the table of layers, in imports_test.go", p.ImportPath))
+		if !order.knows(name) {
+			out = append(out, fmt.Sprintf("the folder of %s is missing in the picture in %s", name, pictureFile))
 			continue
 		}
+
 		for _, imported := range p.Imports {
-			wrong := checkImport(rank, name, imported, false)
-			if wrong == nil {
-				wrong = checkFolders(name, imported)
-			}
-			out = append(out, wrong...)
+			out = append(out, checkImport(order, name, imported, false)...)
 		}
 		for _, imported := range slices.Concat(p.TestImports, p.XTestImports) {
-			out = append(out, checkImport(rank, name, imported, true)...)
+			out = append(out, checkImport(order, name, imported, true)...)
 		}
 	}
 	slices.Sort(out)
 	return slices.Compact(out)
 }
 
+// inputAndOutput are the packages of the standard library that judge must do without.
+var inputAndOutput = []string{"os", "os/exec", "net/http", "syscall", "database/sql"}
+
 // checkImport checks whether the package name may import path.
-func checkImport(rank map[string]int, name, path string, test bool) []string {
+func checkImport(order folderOrder, name, path string, test bool) []string {
+	if !test && folderOf(name) == "judge" && slices.Contains(inputAndOutput, path) {
+		return []string{fmt.Sprintf("%s imports %s, but judge does no I/O", name, path)}
+	}
+
 	to, ours := short(path)
 	if !ours {
 		return checkLibrary(name, path, test)
@@ -206,15 +131,12 @@ func checkImport(rank map[string]int, name, path string, test bool) []string {
 		}
 	}
 
-	from := layers[rank[name]].name
-	switch target, known := rank[to]; {
-	case to == name, within(name, to), !known: // unknown: reported as a package
-	case layers[target].name == testSide && (test || strings.HasSuffix(from, "test programs")):
-	case layers[target].name == testSide && from == testSide && target < rank[name]:
-	case layers[target].name == testSide:
+	switch {
+	case isForTests(name), test && isForTests(to):
+	case isForTests(to): // These packages contain etcd's server.
 		return []string{fmt.Sprintf("%s imports %s outside its tests", name, to)}
-	case target >= rank[name]:
-		return []string{fmt.Sprintf("%s (%s) imports %s (%s): imports point down, never sideways", name, from, to, layers[target].name)}
+	case !order.allows(name, to):
+		return []string{fmt.Sprintf("%s imports %s, but the folder %s is not below %s", name, to, folderOf(to), folderOf(name))}
 	}
 	return nil
 }
