@@ -147,7 +147,7 @@ spec:
 
         # An election takes seconds, so `for` is a minute. Shorter outages count if they keep recurring,
         # because without clients no error rate would show them.
-        # Tested in rules/tests/native_quorum.yml.
+        # Tested in rules/tests/native_members_quorum.yml.
         - alert: EtcdServerQuorumLost
           expr: |-
             # starts
@@ -203,7 +203,7 @@ spec:
         # as the targets exist but are down. If discovery drops them, it ends when an exporter shows that
         # the cluster was removed, or after a day. It does not begin for members behind an exporter that
         # is down, because their state is unknown and EtcdMonitorDown pages once for all those clusters.
-        # Tested in rules/tests/native_quorum.yml and native_crash_loop.yml.
+        # Tested in rules/tests/native_members_quorum.yml and native_members_crash_loop.yml.
         - alert: EtcdServerClusterUnreachable
           expr: |-
             group by (cluster, via) (label_replace(label_join(
@@ -347,7 +347,7 @@ spec:
               unless etcd_server_is_leader == last_over_time(etcd_server_is_leader[5m] offset 2m)
             , "was", "", "job"), "job", "", "cluster", ".+")
 
-        # Tested in rules/tests/native_quorum.yml.
+        # Tested in rules/tests/native_members_quorum.yml.
         - alert: EtcdServerMultipleLeaders
           expr: |-
             # starts
@@ -656,7 +656,7 @@ spec:
               or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds[2m])) >= 0
             , "was", "", "job"), "job", "", "cluster", ".+")) / 0.512 > bool 0.5
 
-        # Tested in rules/tests/native_latency.yml and native_unseen.yml.
+        # Tested in rules/tests/native_latency.yml and native_all_unseen.yml.
         - alert: EtcdServerWALFsyncSlow
           expr: |-
             # starts
@@ -1305,7 +1305,7 @@ spec:
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
         # This also fires together with EtcdServerAlarmActive, whose metric is lost when the members restart.
-        # Tested in rules/tests/native_database.yml and native_unseen.yml.
+        # Tested in rules/tests/native_space.yml and native_all_unseen.yml.
         - alert: EtcdServerDatabaseNearQuota
           expr: |-
             # starts
@@ -1421,7 +1421,7 @@ spec:
               unless on (cluster, job, instance, server_id, alarm_type) etcd_server:alarm_disarmed
             , "was", "", "job"), "job", "", "cluster", ".+"), "alarm", "$1", "alarm_type", "(.*)"))
 
-        # Tested in rules/tests/native_database.yml and native_alarms.yml.
+        # Tested in rules/tests/native_space.yml and native_space_alarms.yml.
         - alert: EtcdServerAlarmActive
           expr: |-
             # starts
@@ -1536,7 +1536,7 @@ spec:
         - record: etcd_server:db_data_burst_ratio
           expr: etcd_server:db_data_ratio - min_over_time(etcd_server:db_data_ratio[8m])
 
-        # Tested in rules/tests/native_growth.yml and native_loads.yml.
+        # Tested in rules/tests/native_growth.yml and native_growth_loads.yml.
         - record: etcd_server:db_overflow_ratio
           expr: |-
             (
@@ -1555,7 +1555,7 @@ spec:
             # All other members get the value 0.
             or on (cluster, job, via, instance, pod, member) 0 * etcd_server:db_data_ratio
 
-        # Tested in rules/tests/native_filling.yml and internal/tests/ruletest/filling_test.go.
+        # Tested in rules/tests/native_growth_filling.yml and internal/tests/ruletest/filling_test.go.
         - record: etcd_server:db_fast_fill_seconds
           expr: |-
             (
@@ -1576,7 +1576,7 @@ spec:
                 - max_over_time(etcd_server:db_data_burst_ratio[13m]) > (1 - etcd_server:db_data_ratio) / 8
             )
 
-        # Tested in rules/tests/native_filling.yml, native_growth.yml and native_loads.yml.
+        # Tested in rules/tests/native_growth_filling.yml, native_growth.yml and native_growth_loads.yml.
         - record: etcd_server:db_filling_seconds
           expr: |-
             (
@@ -1617,7 +1617,7 @@ spec:
             max_over_time(etcd_server:db_data_burst_ratio[5m]) < max_over_time(etcd_server:db_data_burst_ratio[2h]) / 5
             and etcd_server:db_file_burst_ratio == 0
 
-        # Tested in rules/tests/native_filling.yml.
+        # Tested in rules/tests/native_growth_filling.yml.
         - record: etcd_server:db_growth_undone
           expr: |-
             etcd_server:db_growth_paused
@@ -1628,7 +1628,7 @@ spec:
             # Regular batches have been leaving more and more data behind.
             unless min_over_time(etcd_server:db_data_ratio[2h]) - min_over_time(etcd_server:db_data_ratio[6h]) > (1 - etcd_server:db_data_ratio) / 48
 
-        # Tested in rules/tests/native_growth.yml and native_filling.yml.
+        # Tested in rules/tests/native_growth.yml and native_growth_filling.yml.
         - alert: EtcdServerDatabaseFillingUp
           expr: >-
             min by (cluster, via, instance, pod, member) (label_replace(label_join(
@@ -1651,7 +1651,7 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-        # Tested in rules/tests/native_filling.yml.
+        # Tested in rules/tests/native_growth_filling.yml.
         - record: etcd_server:db_seconds_left
           expr: |-
             # Less than a quarter of an hour is left.
@@ -1667,7 +1667,7 @@ spec:
             )
 
         # Databases for which the page must continue.
-        # Tested in rules/tests/native_filling.yml.
+        # Tested in rules/tests/native_growth_filling.yml.
         - record: etcd_server:db_endangered
           expr: |-
             # The file is nearly full.
@@ -1675,7 +1675,7 @@ spec:
             # Little time was left just now, as between two batches of writes.
             or (etcd_server:db_file_ratio > 0.5 and min_over_time(etcd_server:db_filling_seconds[6m]) < 15 * 60 unless etcd_server:db_growth_undone)
 
-        # Tested in rules/tests/native_filling.yml.
+        # Tested in rules/tests/native_growth_filling.yml.
         - alert: EtcdServerDatabaseFillingUp
           expr: |-
             # starts

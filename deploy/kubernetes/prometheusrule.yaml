@@ -398,7 +398,7 @@ spec:
         # Open connections keep working despite a wrong certificate or a new firewall rule. If two
         # exporters disagree, the one that can connect is right. The page is also held while any
         # member refuses connections and the result for the cluster is unknown.
-        # Tested in rules/tests/exporter_connections.yml.
+        # Tested in rules/tests/exporter_quorum_connections.yml.
         - alert: EtcdNewConnectionsFailing
           expr: |-
             # starts
@@ -822,7 +822,7 @@ spec:
         # Every member reports all alarms in its status, so this works without a
         # quorum and after restarts. It also covers alarms that future versions of
         # etcd may add.
-        # Tested in rules/tests/exporter_database.yml.
+        # Tested in rules/tests/exporter_all_database.yml.
         - alert: EtcdAlarmActive
           expr: |-
             # starts
@@ -864,7 +864,7 @@ spec:
         # Requires --collector.hash. Hashes are compared at the same revision on all
         # members, and only rarely, so the alert is kept for a while.
         # It is also held while the cluster is unobserved or any member is down.
-        # Tested in rules/tests/exporter_database.yml.
+        # Tested in rules/tests/exporter_all_database.yml.
         - alert: EtcdDataInconsistent
           expr: |-
             # starts
@@ -1039,7 +1039,7 @@ spec:
             )
 
         # This page does not begin once the database is full, because it would come too late.
-        # Tested in rules/tests/exporter_database.yml.
+        # Tested in rules/tests/exporter_all_database.yml.
         - alert: EtcdDatabaseNearQuota
           expr: |-
             # starts
@@ -1184,7 +1184,7 @@ spec:
 
         # Slow growth: the fraction of the quota that the data will take in a day if that is over 1,
         # otherwise 0. The conditions exclude a cluster that was just filled.
-        # Tested in rules/tests/exporter_history.yml and exporter_mixin.yml.
+        # Tested in rules/tests/exporter_all_history.yml and exporter_all_mixin.yml.
         - record: etcd_monitor:db_overflow_ratio
           expr: |-
             (
@@ -1205,7 +1205,7 @@ spec:
         # compared with the free quota.
         # The first two branches use the file size, in which compaction causes no saw-tooth. The third
         # looks only 18 minutes ahead, because the growth between two hourly compactions looks the same.
-        # Tested in rules/tests/exporter_filling.yml and internal/tests/ruletest/filling_test.go.
+        # Tested in rules/tests/exporter_growth_filling.yml and internal/tests/ruletest/filling_test.go.
         - record: etcd_monitor:db_fast_fill_seconds
           expr: |-
             (
@@ -1230,7 +1230,7 @@ spec:
         # depend on the speed of the growth. The first block supplies the value, from the first estimate
         # that has one. The second block decides when the series begins and ends. Once begun, it continues
         # while any estimate has a value, so also between two steps of growth and while the file is full.
-        # Tested in rules/tests/exporter_filling.yml, exporter_growth.yml and exporter_mixin.yml.
+        # Tested in rules/tests/exporter_growth_filling.yml, exporter_growth.yml and exporter_all_mixin.yml.
         - record: etcd_monitor:db_filling_seconds
           expr: |-
             (
@@ -1274,7 +1274,7 @@ spec:
 
         # The growth has paused, and most of it was compacted away. The file keeps its size, so it still
         # yields a forecast. That series is left running, so that new growth alerts at once.
-        # Tested in rules/tests/exporter_filling.yml.
+        # Tested in rules/tests/exporter_growth_filling.yml.
         - record: etcd_monitor:db_growth_undone
           expr: |-
             etcd_monitor:db_growth_paused
@@ -1287,7 +1287,7 @@ spec:
 
         # While the file is growing, the value is the exporter's own forecast, which the page and the
         # dashboards also show.
-        # Tested in rules/tests/exporter_growth.yml and exporter_filling.yml.
+        # Tested in rules/tests/exporter_growth.yml and exporter_growth_filling.yml.
         - alert: EtcdDatabaseFillingUp
           expr: |-
             round(
@@ -1321,7 +1321,7 @@ spec:
         # file is over half the quota and still growing, or growth that was compacted away has resumed.
         # In that case the forecast is old, so the data must also be growing fast enough to count as a flood.
         # The value is at least a minute, because 0 marks a held page.
-        # Tested in rules/tests/exporter_filling.yml.
+        # Tested in rules/tests/exporter_growth_filling.yml.
         - record: etcd_monitor:db_seconds_left
           expr: >-
             clamp_min(round(
@@ -1339,7 +1339,7 @@ spec:
 
         # Databases for which the page must continue. Unlike keep_firing_for, this ends with a repair
         # and does not repeat an old forecast.
-        # Tested in rules/tests/exporter_filling.yml.
+        # Tested in rules/tests/exporter_growth_filling.yml.
         - record: etcd_monitor:db_endangered
           expr: |-
             # The file is nearly full.
@@ -1351,7 +1351,7 @@ spec:
               unless etcd_monitor:db_growth_undone
             )
 
-        # Tested in rules/tests/exporter_filling.yml.
+        # Tested in rules/tests/exporter_growth_filling.yml.
         - alert: EtcdDatabaseFillingUp
           expr: |-
             # starts
@@ -1859,7 +1859,7 @@ spec:
               and on (cluster, op) etcd_monitor:probes_bad:fast_burn offset 2m
             )
 
-        # Tested in rules/tests/exporter_burn.yml.
+        # Tested in rules/tests/exporter_latency_burn.yml.
         - alert: EtcdLatencySLOBurn
           expr: |-
             # starts
@@ -2044,7 +2044,7 @@ spec:
               or histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds[5m])) > 1
             )
 
-        # Tested in rules/tests/exporter_disk.yml and exporter_unseen.yml.
+        # Tested in rules/tests/exporter_disk.yml and exporter_all_unseen.yml.
         - alert: EtcdWALFsyncSlow
           expr: |-
             # starts
@@ -3003,7 +3003,7 @@ spec:
         # keep_firing_for lasts until an exporter that is back has paged for the faults it finds. The
         # alert has no `cluster` label: in the queries of its annotations, the matcher on `cluster` only
         # marks where a site's kept labels are added. The page is held while no exporter is left at all.
-        # Tested in rules/tests/exporter_monitoring.yml and exporter_itself.yml.
+        # Tested in rules/tests/exporter_monitoring.yml and exporter_monitoring_outage.yml.
         - alert: EtcdMonitorDown
           expr: |-
             # starts
@@ -3135,7 +3135,7 @@ spec:
 
         # If the quorum could be confirmed before, the cause is not an installation mistake. It may be
         # an outage, for which nothing else would page.
-        # Tested in rules/tests/exporter_unseen.yml.
+        # Tested in rules/tests/exporter_all_unseen.yml.
         - alert: EtcdMonitorScrapeErrors
           expr: |-
             # starts

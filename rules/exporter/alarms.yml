@@ -5,7 +5,7 @@ groups:
       # Every member reports all alarms in its status, so this works without a
       # quorum and after restarts. It also covers alarms that future versions of
       # etcd may add.
-      # Tested in rules/tests/exporter_database.yml.
+      # Tested in rules/tests/exporter_all_database.yml.
       - alert: EtcdAlarmActive
         expr: |-
           # starts
@@ -47,7 +47,7 @@ groups:
       # Requires --collector.hash. Hashes are compared at the same revision on all
       # members, and only rarely, so the alert is kept for a while.
       # It is also held while the cluster is unobserved or any member is down.
-      # Tested in rules/tests/exporter_database.yml.
+      # Tested in rules/tests/exporter_all_database.yml.
       - alert: EtcdDataInconsistent
         expr: |-
           # starts

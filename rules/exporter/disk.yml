@@ -121,7 +121,7 @@ groups:
             or histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds[5m])) > 1
           )
 
-      # Tested in rules/tests/exporter_disk.yml and exporter_unseen.yml.
+      # Tested in rules/tests/exporter_disk.yml and exporter_all_unseen.yml.
       - alert: EtcdWALFsyncSlow
         expr: |-
           # starts

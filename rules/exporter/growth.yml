@@ -23,7 +23,7 @@ groups:
 
       # Slow growth: the fraction of the quota that the data will take in a day if that is over 1,
       # otherwise 0. The conditions exclude a cluster that was just filled.
-      # Tested in rules/tests/exporter_history.yml and exporter_mixin.yml.
+      # Tested in rules/tests/exporter_all_history.yml and exporter_all_mixin.yml.
       - record: etcd_monitor:db_overflow_ratio
         expr: |-
           (
@@ -44,7 +44,7 @@ groups:
       # compared with the free quota.
       # The first two branches use the file size, in which compaction causes no saw-tooth. The third
       # looks only 18 minutes ahead, because the growth between two hourly compactions looks the same.
-      # Tested in rules/tests/exporter_filling.yml and internal/tests/ruletest/filling_test.go.
+      # Tested in rules/tests/exporter_growth_filling.yml and internal/tests/ruletest/filling_test.go.
       - record: etcd_monitor:db_fast_fill_seconds
         expr: |-
           (
@@ -69,7 +69,7 @@ groups:
       # depend on the speed of the growth. The first block supplies the value, from the first estimate
       # that has one. The second block decides when the series begins and ends. Once begun, it continues
       # while any estimate has a value, so also between two steps of growth and while the file is full.
-      # Tested in rules/tests/exporter_filling.yml, exporter_growth.yml and exporter_mixin.yml.
+      # Tested in rules/tests/exporter_growth_filling.yml, exporter_growth.yml and exporter_all_mixin.yml.
       - record: etcd_monitor:db_filling_seconds
         expr: |-
           (
@@ -113,7 +113,7 @@ groups:
 
       # The growth has paused, and most of it was compacted away. The file keeps its size, so it still
       # yields a forecast. That series is left running, so that new growth alerts at once.
-      # Tested in rules/tests/exporter_filling.yml.
+      # Tested in rules/tests/exporter_growth_filling.yml.
       - record: etcd_monitor:db_growth_undone
         expr: |-
           etcd_monitor:db_growth_paused
@@ -126,7 +126,7 @@ groups:
 
       # While the file is growing, the value is the exporter's own forecast, which the page and the
       # dashboards also show.
-      # Tested in rules/tests/exporter_growth.yml and exporter_filling.yml.
+      # Tested in rules/tests/exporter_growth.yml and exporter_growth_filling.yml.
       - alert: EtcdDatabaseFillingUp
         expr: |-
           round(
@@ -160,7 +160,7 @@ groups:
       # file is over half the quota and still growing, or growth that was compacted away has resumed.
       # In that case the forecast is old, so the data must also be growing fast enough to count as a flood.
       # The value is at least a minute, because 0 marks a held page.
-      # Tested in rules/tests/exporter_filling.yml.
+      # Tested in rules/tests/exporter_growth_filling.yml.
       - record: etcd_monitor:db_seconds_left
         expr: >-
           clamp_min(round(
@@ -178,7 +178,7 @@ groups:
 
       # Databases for which the page must continue. Unlike keep_firing_for, this ends with a repair
       # and does not repeat an old forecast.
-      # Tested in rules/tests/exporter_filling.yml.
+      # Tested in rules/tests/exporter_growth_filling.yml.
       - record: etcd_monitor:db_endangered
         expr: |-
           # The file is nearly full.
@@ -190,7 +190,7 @@ groups:
             unless etcd_monitor:db_growth_undone
           )
 
-      # Tested in rules/tests/exporter_filling.yml.
+      # Tested in rules/tests/exporter_growth_filling.yml.
       - alert: EtcdDatabaseFillingUp
         expr: |-
           # starts

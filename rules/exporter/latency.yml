@@ -288,7 +288,7 @@ groups:
             and on (cluster, op) etcd_monitor:probes_bad:fast_burn offset 2m
           )
 
-      # Tested in rules/tests/exporter_burn.yml.
+      # Tested in rules/tests/exporter_latency_burn.yml.
       - alert: EtcdLatencySLOBurn
         expr: |-
           # starts

@@ -217,7 +217,7 @@ groups:
       # keep_firing_for lasts until an exporter that is back has paged for the faults it finds. The
       # alert has no `cluster` label: in the queries of its annotations, the matcher on `cluster` only
       # marks where a site's kept labels are added. The page is held while no exporter is left at all.
-      # Tested in rules/tests/exporter_monitoring.yml and exporter_itself.yml.
+      # Tested in rules/tests/exporter_monitoring.yml and exporter_monitoring_outage.yml.
       - alert: EtcdMonitorDown
         expr: |-
           # starts
@@ -349,7 +349,7 @@ groups:
 
       # If the quorum could be confirmed before, the cause is not an installation mistake. It may be
       # an outage, for which nothing else would page.
-      # Tested in rules/tests/exporter_unseen.yml.
+      # Tested in rules/tests/exporter_all_unseen.yml.
       - alert: EtcdMonitorScrapeErrors
         expr: |-
           # starts

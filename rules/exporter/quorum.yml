@@ -228,7 +228,7 @@ groups:
       # Open connections keep working despite a wrong certificate or a new firewall rule. If two
       # exporters disagree, the one that can connect is right. The page is also held while any
       # member refuses connections and the result for the cluster is unknown.
-      # Tested in rules/tests/exporter_connections.yml.
+      # Tested in rules/tests/exporter_quorum_connections.yml.
       - alert: EtcdNewConnectionsFailing
         expr: |-
           # starts

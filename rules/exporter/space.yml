@@ -60,7 +60,7 @@ groups:
           )
 
       # This page does not begin once the database is full, because it would come too late.
-      # Tested in rules/tests/exporter_database.yml.
+      # Tested in rules/tests/exporter_all_database.yml.
       - alert: EtcdDatabaseNearQuota
         expr: |-
           # starts

@@ -22,7 +22,7 @@ groups:
       - record: etcd_server:db_data_burst_ratio
         expr: etcd_server:db_data_ratio - min_over_time(etcd_server:db_data_ratio[8m])
 
-      # Tested in rules/tests/native_growth.yml and native_loads.yml.
+      # Tested in rules/tests/native_growth.yml and native_growth_loads.yml.
       - record: etcd_server:db_overflow_ratio
         expr: |-
           (
@@ -41,7 +41,7 @@ groups:
           # All other members get the value 0.
           or on (cluster, job, via, instance, pod, member) 0 * etcd_server:db_data_ratio
 
-      # Tested in rules/tests/native_filling.yml and internal/tests/ruletest/filling_test.go.
+      # Tested in rules/tests/native_growth_filling.yml and internal/tests/ruletest/filling_test.go.
       - record: etcd_server:db_fast_fill_seconds
         expr: |-
           (
@@ -62,7 +62,7 @@ groups:
               - max_over_time(etcd_server:db_data_burst_ratio[13m]) > (1 - etcd_server:db_data_ratio) / 8
           )
 
-      # Tested in rules/tests/native_filling.yml, native_growth.yml and native_loads.yml.
+      # Tested in rules/tests/native_growth_filling.yml, native_growth.yml and native_growth_loads.yml.
       - record: etcd_server:db_filling_seconds
         expr: |-
           (
@@ -103,7 +103,7 @@ groups:
           max_over_time(etcd_server:db_data_burst_ratio[5m]) < max_over_time(etcd_server:db_data_burst_ratio[2h]) / 5
           and etcd_server:db_file_burst_ratio == 0
 
-      # Tested in rules/tests/native_filling.yml.
+      # Tested in rules/tests/native_growth_filling.yml.
       - record: etcd_server:db_growth_undone
         expr: |-
           etcd_server:db_growth_paused
@@ -114,7 +114,7 @@ groups:
           # Regular batches have been leaving more and more data behind.
           unless min_over_time(etcd_server:db_data_ratio[2h]) - min_over_time(etcd_server:db_data_ratio[6h]) > (1 - etcd_server:db_data_ratio) / 48
 
-      # Tested in rules/tests/native_growth.yml and native_filling.yml.
+      # Tested in rules/tests/native_growth.yml and native_growth_filling.yml.
       - alert: EtcdServerDatabaseFillingUp
         expr: >-
           min by (cluster, via, instance, pod, member) (label_replace(label_join(
@@ -137,7 +137,7 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # Tested in rules/tests/native_filling.yml.
+      # Tested in rules/tests/native_growth_filling.yml.
       - record: etcd_server:db_seconds_left
         expr: |-
           # Less than a quarter of an hour is left.
@@ -153,7 +153,7 @@ groups:
           )
 
       # Databases for which the page must continue.
-      # Tested in rules/tests/native_filling.yml.
+      # Tested in rules/tests/native_growth_filling.yml.
       - record: etcd_server:db_endangered
         expr: |-
           # The file is nearly full.
@@ -161,7 +161,7 @@ groups:
           # Little time was left just now, as between two batches of writes.
           or (etcd_server:db_file_ratio > 0.5 and min_over_time(etcd_server:db_filling_seconds[6m]) < 15 * 60 unless etcd_server:db_growth_undone)
 
-      # Tested in rules/tests/native_filling.yml.
+      # Tested in rules/tests/native_growth_filling.yml.
       - alert: EtcdServerDatabaseFillingUp
         expr: |-
           # starts

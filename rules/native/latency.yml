@@ -72,7 +72,7 @@ groups:
             or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds[2m])) >= 0
           , "was", "", "job"), "job", "", "cluster", ".+")) / 0.512 > bool 0.5
 
-      # Tested in rules/tests/native_latency.yml and native_unseen.yml.
+      # Tested in rules/tests/native_latency.yml and native_all_unseen.yml.
       - alert: EtcdServerWALFsyncSlow
         expr: |-
           # starts

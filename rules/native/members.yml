@@ -80,7 +80,7 @@ groups:
 
       # An election takes seconds, so `for` is a minute. Shorter outages count if they keep recurring,
       # because without clients no error rate would show them.
-      # Tested in rules/tests/native_quorum.yml.
+      # Tested in rules/tests/native_members_quorum.yml.
       - alert: EtcdServerQuorumLost
         expr: |-
           # starts
@@ -136,7 +136,7 @@ groups:
       # as the targets exist but are down. If discovery drops them, it ends when an exporter shows that
       # the cluster was removed, or after a day. It does not begin for members behind an exporter that
       # is down, because their state is unknown and EtcdMonitorDown pages once for all those clusters.
-      # Tested in rules/tests/native_quorum.yml and native_crash_loop.yml.
+      # Tested in rules/tests/native_members_quorum.yml and native_members_crash_loop.yml.
       - alert: EtcdServerClusterUnreachable
         expr: |-
           group by (cluster, via) (label_replace(label_join(
@@ -280,7 +280,7 @@ groups:
             unless etcd_server_is_leader == last_over_time(etcd_server_is_leader[5m] offset 2m)
           , "was", "", "job"), "job", "", "cluster", ".+")
 
-      # Tested in rules/tests/native_quorum.yml.
+      # Tested in rules/tests/native_members_quorum.yml.
       - alert: EtcdServerMultipleLeaders
         expr: |-
           # starts

@@ -22,7 +22,7 @@ groups:
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
       # This also fires together with EtcdServerAlarmActive, whose metric is lost when the members restart.
-      # Tested in rules/tests/native_database.yml and native_unseen.yml.
+      # Tested in rules/tests/native_space.yml and native_all_unseen.yml.
       - alert: EtcdServerDatabaseNearQuota
         expr: |-
           # starts
@@ -138,7 +138,7 @@ groups:
             unless on (cluster, job, instance, server_id, alarm_type) etcd_server:alarm_disarmed
           , "was", "", "job"), "job", "", "cluster", ".+"), "alarm", "$1", "alarm_type", "(.*)"))
 
-      # Tested in rules/tests/native_database.yml and native_alarms.yml.
+      # Tested in rules/tests/native_space.yml and native_space_alarms.yml.
       - alert: EtcdServerAlarmActive
         expr: |-
           # starts

@@ -27,7 +27,7 @@ var layouts = []layout{
 	{"labels replaced", "exporter_*.yml", 50, replaced, nil},
 	// Those two are about the number of probes, which doubles. That does no harm: it is only
 	// compared with the minimum for a percentile.
-	{"two replicas", "*.yml", 1000, replicated, map[string]bool{"exporter_answers.yml": true, "exporter_budget.yml": true}},
+	{"two replicas", "*.yml", 1000, replicated, map[string]bool{"exporter_latency_rates.yml": true, "exporter_latency_budget.yml": true}},
 	// Three of those have rates just above their limits. rate() returns less if the first scrape
 	// in its range is lost. In native_members.yml, another program has taken the address of a
 	// member, and counts as that for a quarter of an hour after a lost scrape.
@@ -36,8 +36,8 @@ var layouts = []layout{
 	}},
 	// The rules read a mean only from classic series. The other files take long, and are left to the soak test.
 	{"histograms converted", "*.yml", 300, asConverted.store, map[string]bool{
-		"exporter_means.yml": true, "native_means.yml": true,
-		"exporter_budget.yml": true, "exporter_burn.yml": true, "exporter_quiet.yml": true, "native_quiet.yml": true,
+		"exporter_disk_means.yml": true, "native_latency_means.yml": true,
+		"exporter_latency_budget.yml": true, "exporter_latency_burn.yml": true, "exporter_all_quiet.yml": true, "native_all_quiet.yml": true,
 	}},
 }
 
@@ -57,7 +57,7 @@ func TestSoakRulesWorkWithOtherLabelLayouts(t *testing.T) {
 
 func TestSoakRulesWorkWithNativeHistograms(t *testing.T) {
 	suite.Soak(t, "takes minutes")
-	withMeans := map[string]bool{"exporter_means.yml": true, "native_means.yml": true} // The rules read those only from classic series.
+	withMeans := map[string]bool{"exporter_disk_means.yml": true, "native_latency_means.yml": true} // The rules read those only from classic series.
 	inLayouts(t, func(string) bool { return true },
 		layout{"converted", "*.yml", 300, asConverted.store, withMeans}, layout{"stored twice", "*.yml", 300, asBoth.store, nil})
 }
