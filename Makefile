@@ -101,8 +101,8 @@ demo: build ## run the whole system on this machine, with a menu of faults
 test check test-race test-rules test-promtool lint: export GOGC ?= 400
 
 # These targets run go directly. They use the flags of tools/compile.sh to share its build cache.
-test-rules test-kubernetes lint golden manifests: export CGO_ENABLED = 0
-test-rules test-kubernetes lint golden manifests: export GOFLAGS := $(strip $(GOFLAGS) -trimpath -gcflags=all=-dwarf=false)
+test-rules test-kubernetes lint generate golden manifests: export CGO_ENABLED = 0
+test-rules test-kubernetes lint generate golden manifests: export GOFLAGS := $(strip $(GOFLAGS) -trimpath -gcflags=all=-dwarf=false)
 
 # This reuses what make run has compiled, and needs no C compiler. make check and make lint run vet.
 test: ## run the tests that need only Go: table tests, simulated members and the basics on real etcd
@@ -223,10 +223,26 @@ fmt: ## format the Go code
 	$(LINT) fmt ./...
 
 .PHONY: generate scenes pictures dashboard-pictures page-pictures golden record-release docs
-generate: ## generate the rule files, dashboards/*.json and their copies in the chart
-	$(COMPILE) run ./tools/rules
-	$(COMPILE) run ./tools/dashboards
-	$(COMPILE) test -vet off ./internal/tests/deploytest -run '^TestChartCopiesMatchBundledFiles$$' -update
+
+# Runs the tests that call internal/testsupport/golden, with -update.
+UPDATE = $(COMPILE) run ./tools/testrun -update -timeout $(TIMEOUT)
+update_basic = $(UPDATE) -basic $(1) -- -vet off
+CHART_TESTS = ./internal/tests/deploytest
+
+# This is the order of the generators. Each step reads, or is compiled with, what the earlier ones write:
+#   1. the rules that say which warnings are muted, from the inhibition rules
+#   2. the whole rule files, from their subjects
+#   3. the configuration's table of alerts, from the rule files
+#   4. the dashboards
+#   5. the documents, golden files and test fixtures, none of which reads another
+#   6. the chart's copies of rules and dashboards, and its schema, from docs/configuration.md
+generate: ## regenerate everything that needs only Go; review the diff
+	@$(call update_basic,-run '^TestMutedRecordsMatchInhibitionRules$$' ./internal/tests/ruletest)
+	@$(COMPILE) run ./tools/rules
+	@$(call update_basic,-run '^TestAlertTableMatchesRules$$' ./internal/tests/ruletest)
+	@$(COMPILE) run ./tools/dashboards
+	@$(call update_basic,$$($(COMPILE) list -find ./... | grep -v '$(CHART_TESTS:.%=%)$$'))
+	@$(call update_basic,$(CHART_TESTS))
 
 ##@ Generated files
 scenes: ## record the series that the dashboard tests replay (twelve minutes)
@@ -241,10 +257,10 @@ page-pictures: tools ## take status page screenshots from real data (a quarter o
 	ETCD_MONITOR_PICTURES=$(CURDIR)/docs $(ALL_TIERS) $(COMPILE) test -vet off -count 1 -timeout 1h -parallel 3 -run '^(TestStatusPageFollowsFailingCluster|TestFleetPageShowsManyClusters)$$' ./internal/run/app
 
 # This runs one package at a time, because recording etcd's metrics needs an idle machine.
-golden: ## update golden files and generated documents; review the diff
-	$(COMPILE) run ./tools/testrun -update -timeout $(TIMEOUT) -run '$(value RUN)' $(PACKAGES) -- -vet off
+golden: generate ## generate, then update the files that need real etcd, npm or pinned programs
+	$(UPDATE) -run '$(value RUN)' $(PACKAGES) -- -vet off
 
-docs: golden ## regenerate docs/ from the code (same as golden)
+docs: generate ## regenerate docs/ from the code (same as generate)
 
 .PHONY: check-generated
 check-generated: golden ## fail if a generated file in the last commit is outdated

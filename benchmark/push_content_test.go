@@ -2,13 +2,11 @@ package benchmark
 
 import (
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"maps"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -17,10 +15,8 @@ import (
 	dto "github.com/prometheus/client_model/go"
 	"github.com/prometheus/common/expfmt"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/golden"
 )
-
-var update = flag.Bool("update", false, "write the golden files")
 
 // gaugesIn returns the values of a push, by name and labels.
 func gaugesIn(t *testing.T, req *http.Request) map[string]float64 {
@@ -77,15 +73,7 @@ func TestPushMatchesGoldenFile(t *testing.T) {
 		got = fmt.Appendln(got, name, value)
 	}
 
-	const file = "testdata/push.txt"
-	if *update {
-		etcdtest.OK(t, os.WriteFile(file, got, 0o644))
-	}
-	want, err := os.ReadFile(file)
-	etcdtest.OK(t, err)
-	if !slices.Equal(got, want) {
-		t.Errorf("the push differs from %s:\n%s", file, got)
-	}
+	golden.Check(t, "testdata/push.txt", got)
 }
 
 // missedEarlier is the list of groups after a run that missed an objective for reads.

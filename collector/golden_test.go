@@ -2,13 +2,11 @@ package collector
 
 import (
 	"context"
-	commandline "flag"
 	"io"
 	"log/slog"
 	"maps"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -18,9 +16,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/golden"
 )
-
-var update = commandline.Bool("update", false, "rewrite the golden files and docs/metrics.md")
 
 // scenario is a state of a cluster. The expected scrape is the file with its
 // name in testdata.
@@ -82,12 +79,11 @@ func fromAnotherCluster(a answer) answer {
 	return a.status(func(st *cluster.Status) { st.ClusterID = 0xbad })
 }
 
-// TestExpositionMatchesGoldenFiles compares what an HTTP client gets, byte for byte. After an
-// intended change, `go test ./collector -update` rewrites the files.
+// TestExpositionMatchesGoldenFiles compares what an HTTP client gets, byte for byte.
 func TestExpositionMatchesGoldenFiles(t *testing.T) {
 	for _, sc := range scenarios() {
 		t.Run(sc.name, func(t *testing.T) {
-			golden(t, filepath.Join("testdata", sc.name+".prom"), withoutVolatile(sc.scrape(t)))
+			golden.Check(t, filepath.Join("testdata", sc.name+".prom"), withoutVolatile(sc.scrape(t)))
 		})
 	}
 }
@@ -172,45 +168,6 @@ func get(t *testing.T, h http.Handler, header http.Header) (*http.Response, stri
 		t.Fatal(err)
 	}
 	return resp, string(body)
-}
-
-// golden compares got with a file, or writes the file with -update, unless the
-// test has failed already.
-func golden(t *testing.T, path, got string) {
-	t.Helper()
-	if *update {
-		if t.Failed() {
-			t.Fatalf("%s is not updated, because of the errors above", path)
-		}
-		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
-			t.Fatal(err)
-		}
-		return
-	}
-	want, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatalf("%v (write it with -update)", err)
-	}
-	if got == string(want) {
-		return
-	}
-	g, w := strings.Split(got, "\n"), strings.Split(string(want), "\n")
-	for i := range max(len(g), len(w)) {
-		if i >= len(g) || i >= len(w) || g[i] != w[i] {
-			t.Fatalf("%s: line %d is\n%s\nand should be\n%s\n(-update accepts all that has changed)",
-				path, i+1, line(g, i), line(w, i))
-		}
-	}
-}
-
-func line(lines []string, i int) string {
-	if i >= len(lines) {
-		return "(the end)"
-	}
-	return lines[i]
 }
 
 // isVolatile reports whether a family differs from run to run or between Go

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/golden"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/grafanatest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
@@ -87,7 +88,7 @@ func TestKeptLabelsSeparateSameNamedClusters(t *testing.T) {
 	east.shows(t, "fleet/Quorum lost", "0 [green]")
 	east.shows(t, "fleet/Firing alerts/table", "EtcdMonitorDown")
 	other.shows(t, "fleet/Quorum lost", "1 [red]")
-	golden(t, "testdata/two-sites.txt", scene{"fleet": both["fleet"]})
+	golden.Check(t, "testdata/two-sites.txt", scene{"fleet": both["fleet"]}.text())
 
 	// Together, the sites have exactly the rows and lines that each has alone.
 	for name, panels := range both {

@@ -1,19 +1,16 @@
 package dashboards
 
 import (
-	"flag"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/golden"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/grafanatest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
-
-var update = flag.Bool("update", false, "rewrite the golden files")
 
 // scene is what some dashboards show, by their names.
 type scene map[string][]grafanatest.RenderedPanel
@@ -120,7 +117,7 @@ func TestPanelContentsMatchGoldenFiles(t *testing.T) {
 			s := c.from.see(t, c.dashboards, c.chosen)
 			missingIsPlain(t, s)
 			c.check(t, s)
-			golden(t, "testdata/"+c.name+".txt", s)
+			golden.Check(t, "testdata/"+c.name+".txt", s.text())
 		})
 	}
 
@@ -130,8 +127,8 @@ func TestPanelContentsMatchGoldenFiles(t *testing.T) {
 	t.Run("several values", func(t *testing.T) { severalValues(t, whole) })
 }
 
-func golden(t *testing.T, file string, s scene) {
-	t.Helper()
+// text returns the scene as its golden file has it.
+func (s scene) text() string {
 	var got strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(s)) {
 		fmt.Fprintf(&got, "==== %s ====\n", name)
@@ -139,16 +136,7 @@ func golden(t *testing.T, file string, s scene) {
 			fmt.Fprintf(&got, "%s (%s)\n%s", p.Title, p.Type, describe(p))
 		}
 	}
-	if *update {
-		must(t, os.WriteFile(file, []byte(got.String()), 0o600))
-	}
-
-	have, want := strings.SplitAfter(got.String(), "\n"), strings.SplitAfter(text(t, file), "\n")
-	for i := range min(len(have), len(want)) {
-		if have[i] != want[i] {
-			t.Fatalf("%s:%d: got %q, want %q; run make golden, and read the diff", file, i+1, have[i], want[i])
-		}
-	}
+	return got.String()
 }
 
 // describe writes each row of a panel as a line, and each cell as "name: text [colour]".

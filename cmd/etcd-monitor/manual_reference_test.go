@@ -1,7 +1,6 @@
 package main
 
 import (
-	"flag"
 	"fmt"
 	"io"
 	"slices"
@@ -12,26 +11,17 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ctl"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/golden"
 )
 
-var update = flag.Bool("update", false, "rewrite docs/commands.md")
-
 const commandsPreface = "# Commands\n\n" +
-	"This page lists every command with its arguments and flags. It is generated from the program's help by `make docs`. " +
+	"This page lists every command with its arguments and flags. It is generated from the program's help by `make generate`. " +
 	"A command's flags also apply to its subcommands. " +
 	"Flags that set a configuration key, such as `--endpoints`, are listed in [Configuration](configuration.md).\n"
 
 // TestManualReferenceMatchesDeclaredCommands compares docs/commands.md with what the program declares.
 func TestManualReferenceMatchesDeclaredCommands(t *testing.T) {
-	const path = repo + "/docs/commands.md"
-	want := commandsDocument()
-	if *update {
-		write(t, path, want)
-	}
-
-	if fileText(t, path) != want {
-		t.Error("docs/commands.md is outdated: run go test ./cmd/etcd-monitor -run TestManualReference -update")
-	}
+	golden.Check(t, repo+"/docs/commands.md", commandsDocument())
 }
 
 func commandsDocument() string {

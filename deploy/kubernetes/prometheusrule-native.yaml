@@ -2153,7 +2153,7 @@ spec:
               or 0 * last_over_time(ALERTS{alertname=~"Etcd.+",origin="native",severity="warning",kind!="warning_returned",alertstate="firing"}[7m])
             , "name", "$1", "alertname", "(.*)"))
 
-        # Generated from the inhibition rules by `go test ./internal/tests/ruletest -run TestMutedRecords -update`.
+        # Generated from the inhibition rules by `make generate`.
         - record: etcd_server:warning_muted
           expr: |-
             group by (cluster, alertname, name, origin, kind, type, via, member, instance, pod, method, missing, peer, server_id) (

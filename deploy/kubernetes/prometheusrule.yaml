@@ -3564,7 +3564,7 @@ spec:
               or 0 * last_over_time(ALERTS{alertname=~"Etcd.+",origin="exporter",severity="warning",kind!="warning_returned",alertstate="firing"}[7m])
             , "name", "$1", "alertname", "(.*)"))
 
-        # Generated from the inhibition rules by `go test ./internal/tests/ruletest -run TestMutedRecords -update`.
+        # Generated from the inhibition rules by `make generate`.
         - record: etcd_monitor:warning_muted
           expr: |-
             group by (cluster, alertname, name, origin, kind, type, member, job, instance, op, endpoint, file, subject, code, collector, missing, peer, reason) (

@@ -2,33 +2,18 @@ package config
 
 import (
 	"cmp"
-	"flag"
 	"fmt"
-	"os"
 	"strings"
 	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/golden"
 )
 
-var update = flag.Bool("update", false, "rewrite docs/configuration.md")
-
-// TestDocumentMatchesKeyTable compares docs/configuration.md with the table. After a change,
-// `go test ./internal/config -update` rewrites it.
+// TestDocumentMatchesKeyTable compares docs/configuration.md with the table.
 func TestDocumentMatchesKeyTable(t *testing.T) {
-	const path = "../../docs/configuration.md"
 	got := configurationDocument()
-	if *update {
-		if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
-			t.Fatal(err)
-		}
-		return
-	}
-	want, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatalf("%v (write it with -update)", err)
-	}
-	if got != string(want) {
-		t.Errorf("%s is out of date: run the test with -update, and read the diff", path)
-	}
+	golden.Check(t, "../../docs/configuration.md", got)
+
 	for _, k := range keys {
 		if k.hasOwnRow() && !strings.Contains(got, "`"+k.path+"`") {
 			t.Errorf("%s is not documented", k.path)

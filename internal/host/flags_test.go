@@ -1,10 +1,8 @@
 package host
 
 import (
-	"flag"
 	"fmt"
 	"maps"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -12,10 +10,9 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/golden"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
-
-var update = flag.Bool("update", false, "rewrite flags.txt")
 
 // unlisted are flags that the help of some version leaves out.
 var unlisted = strings.Fields(`cluster-active-size cluster-remove-delay cluster-sync-interval config force max-result-buffer
@@ -59,14 +56,14 @@ func TestFlagTableMatchesEtcdBinaries(t *testing.T) {
 	}
 
 	table := strings.Join(slices.Sorted(maps.Values(rows)), "")
-	if *update {
-		etcdtest.OK(t, os.WriteFile("flags.txt", []byte(table), 0o644))
+	if golden.Updating() {
+		golden.Check(t, "flags.txt", table)
 		return
 	}
 	for row := range strings.Lines(table) {
 		// The 3.4 of conda-forge is older than Debian's, and lacks some of its flags.
 		if !strings.Contains("\n"+flagTable, "\n"+row) && !strings.Contains(flagTable, strings.Replace(row, " 3.5", " 3.4 3.5", 1)) {
-			t.Errorf("flags.txt lacks %q: run ETCDTEST_TIER=all go test ./internal/host -update", row)
+			t.Errorf("flags.txt lacks %q: run make golden", row)
 		}
 	}
 }

@@ -126,6 +126,10 @@ func (g goTest) selectTests(p *testPackage) ([]string, error) {
 
 	var names []string
 	for _, name := range candidates {
+		if g.basicOnly && !slices.Contains(p.basicTests, name) {
+			continue
+		}
+
 		inPart, err := g.inPart(tier, test{p.ImportPath, name})
 		if err != nil {
 			return nil, err

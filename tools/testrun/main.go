@@ -37,7 +37,7 @@ func main() {
 type options struct {
 	tier, part                  string
 	partition                   partition // nil unless -part is set
-	update                      bool
+	update, basicOnly           bool
 	runPattern, runFirstPattern regexp.Regexp
 	maxProcesses                int
 	processPerTest, verbose     bool
@@ -62,6 +62,7 @@ func parse(args []string) (*options, error) {
 	flags.StringVar(&o.part, "part", "", "run only the tests of this part")
 	parts := flags.String("parts", ".ci/parts.txt", "the `file` that assigns tests to parts")
 	flags.BoolVar(&o.update, "update", false, "in place of -tier, run the tests that write generated files, with their flag -update")
+	flags.BoolVar(&o.basicOnly, "basic", false, "with -update, only the tests that plain go test runs, which need only Go")
 	flags.TextVar(&o.runPattern, "run", regexp.MustCompile(""), "with -tier, -part or -update, only the tests whose names match this `expression`")
 	flags.TextVar(&o.runFirstPattern, "first", regexp.MustCompile("^$"), "with -apart, begin with the tests whose names match this `expression`")
 	flags.IntVar(&o.maxProcesses, "p", 1, "with -tier, -part or -update, how many processes run at a time")
@@ -82,6 +83,8 @@ func parse(args []string) (*options, error) {
 		return nil, fmt.Errorf("-p %d: want at least 1", o.maxProcesses)
 	case o.update && (o.tier != "" || o.part != ""):
 		return nil, errors.New("-update selects among all tests: omit -tier and -part")
+	case o.basicOnly && !o.update:
+		return nil, errors.New("-basic needs -update")
 	}
 
 	var err error
@@ -108,7 +111,9 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	}
 
 	errs := []error{g.run(ctx, packages)}
-	g.report.summarize()
+	if !o.basicOnly { // make generate has several short steps, and its result is the diff.
+		g.report.summarize()
+	}
 	if o.resultsFile != "" {
 		errs = append(errs, g.report.save(o.resultsFile))
 	}

@@ -105,14 +105,20 @@ func TestRunFailsOnBuildErrorOrBadArguments(t *testing.T) {
 func TestUpdateFlagRunsOnlyGoldenFileTests(t *testing.T) {
 	suite.Rules(t)
 
-	l := newLab(t)
-	out := l.expect("", "-update", planted, "--", "-vet=off")
-	if !strings.Contains(out, "Tests: 1 passed, 0 failed, 0 skipped, 0 in other tiers") {
-		t.Errorf("want only TestGolden to run:\n%s", out)
+	for basic, want := range map[string][]string{"-basic=true": {"TestGenerated"}, "-basic=false": {"TestGenerated", "TestGolden"}} {
+		l := newLab(t)
+		l.write("plain", "") // TestPlain fails if it runs.
+		out := l.expect("", "-update", basic, planted, "--", "-vet=off")
+
+		for _, name := range []string{"TestGenerated", "TestGolden"} {
+			_, err := os.Stat(filepath.Join(l.dir, name))
+			if written := err == nil; written != slices.Contains(want, name) {
+				t.Errorf("with %s, only %v must write a file, but that of %s gives %v:\n%s", basic, want, name, err, out)
+			}
+		}
 	}
-	if _, err := os.Stat(filepath.Join(l.dir, "golden")); err != nil {
-		t.Errorf("TestGolden has not written its file: %v", err)
-	}
+
+	newLab(t).expect("-basic needs -update", "-basic", planted)
 }
 
 func TestPrintedCommandReproducesSeededFailure(t *testing.T) {

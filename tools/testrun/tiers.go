@@ -4,7 +4,6 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
-	"go/types"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -19,10 +18,8 @@ type testPackage struct {
 
 	tiers       map[string][]string // the names of the tests in each tier
 	updateTests []string            // the names of the tests that write files with -update
+	basicTests  []string            // the names of the tests that plain go test runs
 }
-
-// updateFlagExpr is the expression with which a test reads the -update flag, which makes it rewrite its generated files.
-const updateFlagExpr = "*update"
 
 // classifyTests parses the test files to find the tests that declare a tier or write generated files, because
 // go test can select tests only by name. If it misses the tier of a test, [checkSkips] reports that test.
@@ -41,9 +38,6 @@ func (p *testPackage) classifyTests() error {
 				continue
 			}
 			calls[f.Name.Name] = append(calls[f.Name.Name], calledFunctions(f)...)
-			if readsUpdateFlag(f) {
-				calls[f.Name.Name] = append(calls[f.Name.Name], updateFlagExpr)
-			}
 			if isTest(f.Name.Name) {
 				tests = append(tests, f.Name.Name)
 			}
@@ -55,13 +49,19 @@ func (p *testPackage) classifyTests() error {
 	p.tiers = map[string][]string{raceTier: tests}
 	for _, name := range tests {
 		reached := reachable(name, calls)
-		if reached[updateFlagExpr] {
+		if reached["golden.check"] || reached["golden.updating"] {
 			p.updateTests = append(p.updateTests, name)
 		}
+
+		basic := !reached["suite.soak"] && !reached["suite.soakfor"]
 		for _, tier := range suite.Tiers {
 			if reached["suite."+tier] {
 				p.tiers[tier] = append(p.tiers[tier], name)
+				basic = false
 			}
+		}
+		if basic {
+			p.basicTests = append(p.basicTests, name)
 		}
 	}
 	return nil
@@ -71,8 +71,8 @@ func isTest(name string) bool {
 	return (strings.HasPrefix(name, "Test") && name != "TestMain") || strings.HasPrefix(name, "Fuzz")
 }
 
-// calledFunctions returns the names of the functions that f calls in its own package and in package suite. Names from
-// package suite are qualified and in lower case, such as "suite.rules".
+// calledFunctions returns the names of the functions that f calls in its own package and in the packages suite and
+// golden. Names from those two are qualified and in lower case, such as "suite.rules".
 func calledFunctions(f *ast.FuncDecl) (names []string) {
 	for node := range ast.Preorder(f) {
 		call, ok := node.(*ast.CallExpr)
@@ -84,21 +84,12 @@ func calledFunctions(f *ast.FuncDecl) (names []string) {
 		case *ast.Ident:
 			names = append(names, called.Name)
 		case *ast.SelectorExpr:
-			if pkg, ok := called.X.(*ast.Ident); ok && pkg.Name == "suite" {
-				names = append(names, "suite."+strings.ToLower(called.Sel.Name))
+			if pkg, ok := called.X.(*ast.Ident); ok && (pkg.Name == "suite" || pkg.Name == "golden") {
+				names = append(names, pkg.Name+"."+strings.ToLower(called.Sel.Name))
 			}
 		}
 	}
 	return names
-}
-
-func readsUpdateFlag(f *ast.FuncDecl) bool {
-	for node := range ast.Preorder(f) {
-		if star, ok := node.(*ast.StarExpr); ok && types.ExprString(star) == updateFlagExpr {
-			return true
-		}
-	}
-	return false
 }
 
 func reachable(from string, calls map[string][]string) map[string]bool {

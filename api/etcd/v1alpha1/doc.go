@@ -1,5 +1,5 @@
 // Package v1alpha1 has the types of the Kubernetes objects that etcd-monitor-operator reads
-// and writes. `make generate` makes the CustomResourceDefinitions from them, and their
+// and writes. `make manifests` makes the CustomResourceDefinitions from them, and their
 // comments are what `kubectl explain` prints.
 //
 // +groupName=etcd.clay.io

@@ -10,6 +10,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/alerting/filecheck"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/golden"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
@@ -153,12 +154,7 @@ func TestSupportedKeysMatchPinnedAlertmanager(t *testing.T) {
 		t.Fatalf("go run ./keys: %v\n%s", err, errs.String())
 	}
 
-	if *update {
-		writeFile(t, "alertmanager.keys", string(out))
-	}
-	if read(t, "alertmanager.keys") != string(out) {
-		t.Error("alertmanager.keys is out of date: run this test with -update, and read the diff")
-	}
+	golden.Check(t, "alertmanager.keys", out)
 }
 
 // Slack app webhooks ignore the channel setting, whereas other URLs honour it.

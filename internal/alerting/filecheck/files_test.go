@@ -1,15 +1,12 @@
 package filecheck_test
 
 import (
-	"flag"
 	"os"
 	"testing"
 )
 
 // repo is the root of the repository.
 const repo = "../../../"
-
-var update = flag.Bool("update", false, "rewrite alertmanager.keys")
 
 func read(t *testing.T, name string) string {
 	t.Helper()

@@ -1,7 +1,6 @@
 package platform
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"regexp"
@@ -10,9 +9,8 @@ import (
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/golden"
 )
-
-var update = flag.Bool("update", false, "rewrite the generated parts of docs/platforms.md")
 
 var generated = regexp.MustCompile(`(?s)<!-- generated: ([\w-]+) -->\n.*?<!-- end -->\n`)
 
@@ -36,14 +34,7 @@ func TestDocumentedPlatformsMatchTable(t *testing.T) {
 	if !slices.Equal(slices.Sorted(slices.Values(parts)), slices.Sorted(slices.Values(Names()))) {
 		t.Errorf("docs/platforms.md has parts for %v, and the table has %v", parts, Names())
 	}
-	if *update {
-		err = os.WriteFile(path, []byte(want), 0o644)
-	} else if want != string(have) {
-		t.Error("docs/platforms.md is outdated: run go test ./internal/base/platform -update")
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	golden.Check(t, path, want)
 }
 
 func overview() string {

@@ -1,9 +1,7 @@
 package check_test
 
 import (
-	"flag"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -12,9 +10,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/golden"
 )
-
-var update = flag.Bool("update", false, "rewrite docs/checks.md and the recorded reports")
 
 const introduction = `# Checks
 
@@ -48,15 +45,7 @@ func TestDocumentOfChecksIsUpToDate(t *testing.T) {
 		all = all[n:]
 	}
 
-	const path = root + "/docs/checks.md"
-	if *update {
-		if err := os.WriteFile(path, []byte(page.String()), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if have, err := os.ReadFile(path); err != nil || string(have) != page.String() {
-		t.Errorf("docs/checks.md is outdated: run go test ./internal/judge/check -update (%v)", err)
-	}
+	golden.Check(t, root+"/docs/checks.md", page.String())
 }
 
 // headings lists the subjects whose heading differs from their name.

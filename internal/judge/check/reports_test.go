@@ -1,14 +1,13 @@
 package check_test
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/golden"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/reporttest"
 )
 
@@ -18,19 +17,25 @@ const reportsDir = "testdata/reports"
 // tables, so that the side effects of a correction show as a diff.
 func TestReportsMatchGoldenFiles(t *testing.T) {
 	files := recordReports(t)
-	if *update {
-		rewriteReports(t, files)
+	for name, content := range files {
+		golden.Check(t, filepath.Join(reportsDir, name), content)
 	}
 
-	for name, got := range files {
-		want, err := os.ReadFile(filepath.Join(reportsDir, name))
-		if err != nil || got != string(want) {
-			t.Errorf("%s is outdated: run go test ./internal/judge/check -update (%v)\n%s", name, err, firstDifference(got, string(want)))
+	found, err := os.ReadDir(reportsDir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, file := range found {
+		path := filepath.Join(reportsDir, file.Name())
+		switch {
+		case files[file.Name()] != "":
+		case !golden.Updating():
+			t.Errorf("%s belongs to no check: run make generate", path)
+		default:
+			if err := os.Remove(path); err != nil {
+				t.Error(err)
+			}
 		}
-	}
-
-	if found, err := os.ReadDir(reportsDir); err != nil || len(found) != len(files) {
-		t.Errorf("%s has %d files, want %d (%v)", reportsDir, len(found), len(files), err)
 	}
 }
 
@@ -62,28 +67,3 @@ func recordReports(t *testing.T) map[string]string {
 
 // logs returns what the member's log shows.
 func (s *scene) logs() check.Logs { return check.Logs{Findings: s.logged, Voters: s.Voters()} }
-
-func rewriteReports(t *testing.T, files map[string]string) {
-	if err := os.RemoveAll(reportsDir); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.MkdirAll(reportsDir, 0o755); err != nil {
-		t.Fatal(err)
-	}
-
-	for name, content := range files {
-		if err := os.WriteFile(filepath.Join(reportsDir, name), []byte(content), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-}
-
-func firstDifference(got, want string) string {
-	gotLines, wantLines := strings.Split(got, "\n"), strings.Split(want, "\n")
-	for i := range min(len(gotLines), len(wantLines)) {
-		if gotLines[i] != wantLines[i] {
-			return fmt.Sprintf("line %d:\n got: %s\nwant: %s", i+1, gotLines[i], wantLines[i])
-		}
-	}
-	return fmt.Sprintf("got %d lines, want %d", len(gotLines), len(wantLines))
-}

@@ -3,7 +3,6 @@ package deploytest
 import (
 	"bytes"
 	"errors"
-	"flag"
 	"io"
 	"maps"
 	"os"
@@ -16,9 +15,8 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/golden"
 )
-
-var update = flag.Bool("update", false, "rewrite what is generated")
 
 // testdata is the path from the deploy directory to this package's test data.
 const testdata = "../internal/tests/deploytest/testdata/"
@@ -75,21 +73,6 @@ func read(t *testing.T, file string) []byte {
 		t.Fatal(err)
 	}
 	return text
-}
-
-// golden compares a generated file with its expected content, or writes it with
-// -update.
-func golden(t *testing.T, file string, want []byte) {
-	t.Helper()
-	if *update {
-		if err := os.WriteFile(file, want, 0o644); err != nil {
-			t.Fatal(err)
-		}
-		return
-	}
-	if !bytes.Equal(read(t, file), want) {
-		t.Errorf("%s is out of date: run make manifests, or go test ./internal/tests/deploytest -run '^%s$' -update", file, t.Name())
-	}
 }
 
 // object is a Kubernetes object, or a part of one.
@@ -195,7 +178,7 @@ func TestChartCopiesMatchBundledFiles(t *testing.T) {
 	}
 	for name, text := range forms(t) {
 		kept[name] = true
-		golden(t, filepath.Join(chart, "files", name), text)
+		golden.Check(t, filepath.Join(chart, "files", name), text)
 	}
 
 	files := absolute(t, filepath.Join(chart, "files"))

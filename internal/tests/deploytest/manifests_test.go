@@ -13,6 +13,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/golden"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
@@ -96,7 +97,7 @@ func TestManifestsMatchRenderedChart(t *testing.T) {
 		// They are for any namespace, which kubectl is given. The hints are about Helm's values.
 		text = regexp.MustCompile(`(?m)^(  namespace: default|# No .*helm template.*)\n`).ReplaceAll(text, nil)
 		head := "# Generated from the Helm chart by `make manifests`. See docs/kubernetes.md.\n"
-		golden(t, "kubernetes/"+name+".yaml", append([]byte(head), text...))
+		golden.Check(t, "kubernetes/"+name+".yaml", append([]byte(head), text...))
 	}
 	for preset, values := range presets {
 		same(preset, "", values...)

@@ -17,6 +17,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/golden"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 	"github.com/etcd-monitor/etcd-monitor/tools/local"
 )
@@ -35,7 +36,7 @@ func TestChartCRDsMatchGoTypes(t *testing.T) {
 		t.Fatalf("%v, %v", made, err)
 	}
 	for _, file := range made {
-		golden(t, filepath.Join(chart, "files/crds", file.Name()), read(t, filepath.Join(dir, file.Name())))
+		golden.Check(t, filepath.Join(chart, "files/crds", file.Name()), read(t, filepath.Join(dir, file.Name())))
 	}
 }
 

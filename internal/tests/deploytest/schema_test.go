@@ -8,6 +8,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/golden"
 )
 
 // row matches a key in the tables of docs/configuration.md, with its type.
@@ -64,7 +65,7 @@ func TestHelmSchemaCoversAllConfigKeys(t *testing.T) {
 	in[object](t, schema, "properties")["config"] = config
 	text, err := json.MarshalIndent(schema, "", "  ")
 	etcdtest.OK(t, err)
-	golden(t, file, append(text, '\n'))
+	golden.Check(t, file, append(text, '\n'))
 }
 
 // limitLabels lets Helm check the names of labels, because it writes them into queries before any

@@ -13,12 +13,8 @@ import (
 	"time"
 )
 
-var (
-	update = flag.Bool("update", false, "rewrite the files that the replays generate")
-
-	// The matrix takes half an hour of real faults, so make golden must not write it.
-	updateMatrix = flag.Bool("update-matrix", false, "write the results of TestFaults to docs/fault-matrix.md")
-)
+// The matrix takes half an hour of real faults, so make golden must not write it.
+var updateMatrix = flag.Bool("update-matrix", false, "write the results of TestFaults to docs/fault-matrix.md")
 
 const matrixFile = root + "/docs/fault-matrix.md"
 

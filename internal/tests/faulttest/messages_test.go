@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/golden"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
@@ -66,7 +67,7 @@ func TestCommonFaultsRaiseOneAlertEach(t *testing.T) {
 
 func replay(t *testing.T, wanted ...string) {
 	want := readGolden(t)
-	if *update {
+	if golden.Updating() {
 		t.Cleanup(func() { want.write(t) })
 	}
 
@@ -141,19 +142,19 @@ const (
 `
 )
 
-// golden is the content of goldenFile.
-type golden struct {
+// goldenMessages is the content of goldenFile.
+type goldenMessages struct {
 	mu      sync.Mutex             // guards lines
 	lines   map[[2]string][]string // by scenario and variant
 	reasons map[[2]string]string   // by scenario and line
 }
 
-func readGolden(t *testing.T) *golden {
+func readGolden(t *testing.T) *goldenMessages {
 	t.Helper()
 	text, err := os.ReadFile(goldenFile)
 	etcdtest.OK(t, err)
 
-	g := &golden{lines: map[[2]string][]string{}, reasons: map[[2]string]string{}}
+	g := &goldenMessages{lines: map[[2]string][]string{}, reasons: map[[2]string]string{}}
 	for _, paragraph := range strings.Split(strings.TrimSpace(string(text)), "\n\n")[1:] {
 		rows := strings.Split(paragraph, "\n  ")
 		name, variants, _ := strings.Cut(rows[0], ": ")
@@ -172,19 +173,19 @@ func readGolden(t *testing.T) *golden {
 	return g
 }
 
-func (g *golden) compare(t *testing.T, s *scenario, v variant, got []string) {
+func (g *goldenMessages) compare(t *testing.T, s *scenario, v variant, got []string) {
 	t.Helper()
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if key := [2]string{s.name, v.name}; *update {
+	if key := [2]string{s.name, v.name}; golden.Updating() {
 		g.lines[key] = got
 	} else if !slices.Equal(got, g.lines[key]) {
-		t.Errorf("people receive\n%s\nbut %s lists\n%s", strings.Join(got, "\n"), goldenFile, strings.Join(g.lines[key], "\n"))
+		t.Errorf("people receive\n%s\nbut %s lists\n%s\nrun make golden, and read the diff", strings.Join(got, "\n"), goldenFile, strings.Join(g.lines[key], "\n"))
 	}
 }
 
 // write gives variants with the same messages one paragraph.
-func (g *golden) write(t *testing.T) {
+func (g *goldenMessages) write(t *testing.T) {
 	t.Helper()
 	out := []byte(goldenPreface)
 	for _, s := range recorded() {
@@ -208,7 +209,7 @@ func (g *golden) write(t *testing.T) {
 	etcdtest.OK(t, os.WriteFile(goldenFile, out, 0o644))
 }
 
-func (g *golden) body(s *scenario, list []string) string {
+func (g *goldenMessages) body(s *scenario, list []string) string {
 	if len(list) == 0 {
 		return "nothing"
 	}

@@ -3,7 +3,6 @@ package faulttest
 import (
 	"cmp"
 	"fmt"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -16,7 +15,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/cause"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
-	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/golden"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/limits"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
@@ -89,7 +88,7 @@ func TestTextsOfPages(t *testing.T) {
 	t.Parallel()
 	render := renderer(t)
 
-	got := []byte("# Every page as Slack gets it. TestTextsOfPages writes this file with -update.\n")
+	got := []byte("# Every page as Slack gets it. make golden writes this file.\n")
 	for _, r := range slices.DeleteFunc(rulesForPeople(t), func(r textRule) bool { return r.Labels["severity"] != "critical" }) {
 		for _, scene := range pageScenes(r.Labels["kind"]) {
 			series := map[string][]run{`etcd_monitor:exporter_missed{cluster="prod",instance="monitor:8080"}`: {{Scrapes: 1, First: 1}}}
@@ -111,15 +110,7 @@ func TestTextsOfPages(t *testing.T) {
 		}
 	}
 
-	const file = "testdata/pages.txt"
-	if *update {
-		etcdtest.OK(t, os.WriteFile(file, got, 0o644))
-	}
-	want, err := os.ReadFile(file)
-	etcdtest.OK(t, err)
-	if !slices.Equal(got, want) {
-		t.Errorf("%s is out of date: run this test with -update, and read the diff", file)
-	}
+	golden.Check(t, "testdata/pages.txt", got)
 }
 
 func checkPageIsShort(t *testing.T, page string) {

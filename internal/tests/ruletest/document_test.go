@@ -7,10 +7,10 @@ import (
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/docs"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/golden"
 )
 
-// TestDocumentedAlertsMatchRules compares docs/alerts.md with the rules. After a change, run `go
-// test ./internal/tests/ruletest -update` to rewrite it.
+// TestDocumentedAlertsMatchRules compares docs/alerts.md with the rules.
 func TestDocumentedAlertsMatchRules(t *testing.T) {
 	var b strings.Builder
 	b.WriteString(preface)
@@ -25,12 +25,12 @@ func TestDocumentedAlertsMatchRules(t *testing.T) {
 	if strings.Contains(b.String(), "{{") {
 		t.Error("the document contains a template action that summaryOf does not support")
 	}
-	golden(t, "../docs/alerts.md", b.String())
+	golden.Check(t, "../docs/alerts.md", b.String())
 }
 
 const preface = `# Alerts
 
-This page lists every alert, with a link to its runbook. It is generated from the rules by ` + "`make docs`" + `. [Alerting](alerting.md) explains how to load the rules and deliver the alerts.
+This page lists every alert, with a link to its runbook. It is generated from the rules by ` + "`make generate`" + `. [Alerting](alerting.md) explains how to load the rules and deliver the alerts.
 
 In the tables, *After* is how long a condition must last before the alert fires. *Kept* is how long the alert stays active afterwards. An alert with several rules has several rows.
 

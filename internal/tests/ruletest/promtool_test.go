@@ -2,7 +2,6 @@ package ruletest
 
 import (
 	"encoding/json"
-	"flag"
 	"io/fs"
 	"maps"
 	"os"
@@ -17,21 +16,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
-
-var update = flag.Bool("update", false, "rewrite generated files")
-
-// golden compares a generated file with its expected content.
-func golden(t *testing.T, file, want string) {
-	t.Helper()
-	if *update {
-		if err := os.WriteFile(file, []byte(want), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if got := read(t, file); got != want {
-		t.Errorf("%s is out of date: run go test ./internal/tests/ruletest -run '^%s$' -update, and read the diff", file, t.Name())
-	}
-}
 
 // promtool runs the pinned promtool, and expects no errors.
 func promtool(t *testing.T, args ...string) {

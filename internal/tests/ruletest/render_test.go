@@ -10,6 +10,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/etcd-monitor/etcd-monitor/docs"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/golden"
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
@@ -103,7 +104,7 @@ func TestPrometheusRuleObjectsMatchRuleFiles(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		golden(t, filepath.Join("../deploy/kubernetes", file), string(got))
+		golden.Check(t, filepath.Join("../deploy/kubernetes", file), got)
 		plain, err := rules.Rules(name, rules.Links{})
 		if err != nil {
 			t.Fatal(err)

@@ -11,6 +11,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/golden"
 )
 
 // mutedRecord matches the rule that says which warnings are muted. The groups are the prefix of its
@@ -51,7 +52,7 @@ func TestMutedRecordsMatchInhibitionRules(t *testing.T) {
 					found[1], target, indent, strings.Join(r.Equal, ", "), source))
 			}
 		}
-		golden(t, file, strings.Replace(text, found[2], indent+strings.Join(clauses, indent+"or "), 1))
+		golden.Check(t, file, strings.Replace(text, found[2], indent+strings.Join(clauses, indent+"or "), 1))
 	}
 }
 

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/golden"
 )
 
 // subjectDirs maps each generated rule file to the directory of its subjects.
@@ -15,7 +17,7 @@ var subjectDirs = map[string]string{exporterRules: "exporter/", nativeRules: "na
 // their groups, which promtool would otherwise evaluate in a random order.
 func TestLoadedSubjectsMatchWhatUnitTestsNeed(t *testing.T) {
 	for _, file := range unitTests(t, "*.yml") {
-		golden(t, file, withSubjects(t, read(t, file)))
+		golden.Check(t, file, withSubjects(t, read(t, file)))
 	}
 }
 

@@ -2,7 +2,6 @@ package etcdtest
 
 import (
 	"context"
-	"flag"
 	"fmt"
 	"maps"
 	"os"
@@ -17,10 +16,9 @@ import (
 
 	dto "github.com/prometheus/client_model/go"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/golden"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
-
-var update = flag.Bool("update", false, "rewrite internal/tests/ruletest/testdata/exposition")
 
 const snapshotCount = 500 // entries between snapshots
 
@@ -32,18 +30,18 @@ var ofEtcd = regexp.MustCompile(`^(etcd|grpc|os|process)_|^go_sched_gomaxprocs_t
 // exports with the files in internal/tests/ruletest/testdata/exposition. It has to observe a snapshot while it is
 // being sent, which can fail on a busy machine.
 func TestSoakEtcdMetricsMatchGoldenFiles(t *testing.T) {
-	if !*update {
+	if !golden.Updating() {
 		suite.Soak(t, "needs an idle machine")
 	}
 	for _, release := range []string{"3.4", "3.5", "3.6", "3.7"} {
 		t.Run(release, func(t *testing.T) {
 			t.Parallel()
-			golden := filepath.Join("../../../internal/tests/ruletest/testdata/exposition", "etcd-"+release+".txt")
+			file := filepath.Join("../../../internal/tests/ruletest/testdata/exposition", "etcd-"+release+".txt")
 			got := eventful(t, release)
-			if *update {
-				OK(t, os.WriteFile(golden, []byte(strings.Join(got, "\n")+"\n"), 0o644))
+			if golden.Updating() {
+				golden.Check(t, file, strings.Join(got, "\n")+"\n")
 			}
-			text, err := os.ReadFile(golden)
+			text, err := os.ReadFile(file)
 			OK(t, err)
 			want := strings.Split(strings.TrimSpace(string(text)), "\n")
 			if runtime.GOOS != "linux" { // other systems have fewer process metrics
@@ -51,12 +49,12 @@ func TestSoakEtcdMetricsMatchGoldenFiles(t *testing.T) {
 			}
 			for _, line := range want {
 				if !slices.Contains(got, line) {
-					t.Errorf("%s: no longer exported: %s", golden, line)
+					t.Errorf("%s: no longer exported: %s; run make golden", file, line)
 				}
 			}
 			for _, line := range got {
 				if !slices.Contains(want, line) {
-					t.Errorf("%s: exported, but not in the file: %s", golden, line)
+					t.Errorf("%s: exported, but not in the file: %s; run make golden", file, line)
 				}
 			}
 		})

@@ -17,6 +17,7 @@ package suite
 import (
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -66,11 +67,25 @@ func Kubernetes(t testing.TB) {
 	requireTier(t, "kubernetes")
 }
 
+// declaredTiers maps the name of each test that has declared a tier to that tier.
+var declaredTiers sync.Map
+
+// TierOf returns the tier that the test or one of its parents has declared, or "" if there is none.
+func TierOf(t testing.TB) string {
+	for name := t.Name(); name != "."; name = path.Dir(name) {
+		if tier, ok := declaredTiers.Load(name); ok {
+			return tier.(string)
+		}
+	}
+	return ""
+}
+
 func requireTier(t testing.TB, tier string) {
 	t.Helper()
 	switch wanted := wantedTier(); {
 	case wanted == tier, wanted == "all":
 		t.Attr(TierVariable, tier) // Lets tools/testrun detect a test that declares two tiers and so never runs.
+		declaredTiers.Store(t.Name(), tier)
 	case wanted == "", slices.Contains(Tiers, wanted):
 		t.Skip(OtherTier + tier)
 	default:

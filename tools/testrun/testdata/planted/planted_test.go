@@ -3,12 +3,12 @@
 package planted
 
 import (
-	"flag"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"testing"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/golden"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
@@ -86,20 +86,17 @@ func TestThroughFunction(t *testing.T) {
 	}
 }
 
-var update = flag.Bool("update", false, "write the file named golden")
-
-func golden(t *testing.T) {
-	if !*update {
-		return
-	}
-	if err := os.WriteFile(filepath.Join(os.Getenv("PLANTED"), "golden"), nil, 0o600); err != nil {
-		t.Fatal(err)
+func generate(t *testing.T) {
+	if golden.Updating() {
+		golden.Check(t, filepath.Join(os.Getenv("PLANTED"), t.Name()), "")
 	}
 }
 
+func TestGenerated(t *testing.T) { generate(t) }
+
 func TestGolden(t *testing.T) {
 	suite.Rules(t)
-	golden(t)
+	generate(t)
 }
 
 var hidden = suite.Rules
