@@ -1,5 +1,8 @@
 #!/usr/bin/env bash
+# Usage: soak.sh TESTRUN [FLAG...]
+#
 # make soak: runs the tests named TestSoak and all randomised tests, one at a time, with a new seed.
+# TESTRUN is the program built from tools/testrun, which decides whether each run has passed.
 #
 #   SOAK=PATTERN           only tests whose directory or name matches this extended regular expression
 #   PART=2/6               every sixth run, starting with the second, to split the work across six machines
@@ -41,7 +44,7 @@ while read -r directory names; do
   echo "== $directory $names (seed $ETCD_MONITOR_SEED, after $SECONDS s)"
   # The race detector is off: members of the current etcd version run inside the test binary, and
   # would be ten times slower.
-  "${GO:-go}" test -count 1 -v -timeout 3h -run "^($names)\$" "$directory" </dev/null || failed+=("$directory $names")
+  "$@" -v -timeout 3h "$directory" -- -count 1 -run "^($names)\$" </dev/null || failed+=("$directory $names")
 done <<<"$runs"
 
 if ((${#failed[@]} > 0)); then

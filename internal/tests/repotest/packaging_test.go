@@ -93,7 +93,7 @@ func TestWorkflowsInstallGoNewEnoughForTools(t *testing.T) {
 var workflows = []string{".github/workflows/ci.yml", ".github/workflows/release.yml", ".github/workflows/scheduled.yml"}
 
 // targetsNeedingRoot matches the make targets whose tests create namespaces or mount file systems.
-// Without root they skip those tests, which make soak counts as a pass.
+// Without root they skip those tests.
 var targetsNeedingRoot = regexp.MustCompile(` (drills|soak|test-kubernetes|test-wine)( |$)`)
 
 // What a workflow does must also run on a laptop.
