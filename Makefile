@@ -138,8 +138,8 @@ test-promtool: ## run promtool test rules on rules/tests/*.yml, one file per pro
 
 test-integration: tools test-programs ## test against real etcd 3.4 to 3.7, Prometheus, Alertmanager and more, with the race detector
 	@$(FIND_RACE); rc=0; \
-		$(call tier,integration) -apart -p $(P) $(PACKAGES) -- -vet off $$race || rc=$$?; \
-		$(call tier,alone) -apart $(PACKAGES) -- -vet off $$race || rc=$$?; \
+		$(call tier,integration) -other-tier alone -apart -p $(P) $(PACKAGES) -- -vet off $$race || rc=$$?; \
+		$(call tier,alone) -other-tier integration -apart $(PACKAGES) -- -vet off $$race || rc=$$?; \
 		exit $$rc
 
 test-rest: test-race test-rules test-integration ## run test-race, test-rules and test-integration

@@ -82,7 +82,7 @@ func (g goTest) commands(ctx context.Context, packages []*testPackage, dir strin
 	var runs []*exec.Cmd
 	position := map[*exec.Cmd]float64{} // sort key: relative position in its package (0 to 1), or -1 to run first
 	for _, p := range packages {
-		tests, err := g.selectTests(p)
+		tests, err := g.selectTests(p, g.tier)
 		if err != nil {
 			return nil, err
 		}
@@ -116,9 +116,9 @@ func (g goTest) commands(ctx context.Context, packages []*testPackage, dir strin
 	return runs, nil
 }
 
-// selectTests returns the names of the package's tests that the options ask for.
-func (g goTest) selectTests(p *testPackage) ([]string, error) {
-	tier := cmp.Or(g.tier, raceTier)
+// selectTests returns the names of the package's tests in a tier that the options ask for.
+func (g goTest) selectTests(p *testPackage, tier string) ([]string, error) {
+	tier = cmp.Or(tier, raceTier)
 	candidates := p.tiers[tier]
 	if g.update {
 		candidates = p.updateTests

@@ -3,7 +3,8 @@
 //	testrun [flags] PACKAGES -- FLAGS OF GO TEST
 //
 // It is stricter than go test. It also fails on a data race in a program started by a test, on a test that no
-// tier or part would run and, with -skips, on a skipped test that is not listed. It never retries a test.
+// tier or part would run, on a -run that matches no test and, with -skips, on a skipped test that is not listed.
+// It never retries a test.
 package main
 
 import (
@@ -35,7 +36,7 @@ func main() {
 }
 
 type options struct {
-	tier, part                  string
+	tier, otherTier, part       string
 	partition                   partition // nil unless -part is set
 	update, basicOnly           bool
 	runPattern, runFirstPattern regexp.Regexp
@@ -59,6 +60,7 @@ func parse(args []string) (*options, error) {
 
 	flags := flag.NewFlagSet("testrun", flag.ContinueOnError)
 	flags.StringVar(&o.tier, "tier", "", "run the tests of this tier, and no others; the flags of go test then only compile them")
+	flags.StringVar(&o.otherTier, "other-tier", "", "a `tier` that runs separately with the same -run, which may match its tests instead")
 	flags.StringVar(&o.part, "part", "", "run only the tests of this part")
 	parts := flags.String("parts", ".ci/parts.txt", "the `file` that assigns tests to parts")
 	flags.BoolVar(&o.update, "update", false, "in place of -tier, run the tests that write generated files, with their flag -update")
@@ -107,6 +109,9 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	g := goTest{options: o, program: cmp.Or(os.Getenv("GO"), "go"), report: newReport(out, o.verbose)}
 	packages, err := g.list(ctx)
 	if err != nil {
+		return err
+	}
+	if err := g.checkRunPattern(packages); err != nil {
 		return err
 	}
 
