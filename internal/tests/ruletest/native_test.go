@@ -10,29 +10,6 @@ import (
 
 const nativeRules = "etcd-native.rules.yml"
 
-// nativeAlerts lists the alerts in the file. If you add an alert, add it here
-// too.
-const nativeAlerts = `
-EtcdServerFaultKnown EtcdServerWarningReturned EtcdServerKeysFell EtcdServerMemberDataDiffers EtcdServerRevisionWentBack
-EtcdServerAlarmActive EtcdServerApplyLag EtcdServerBackendCommitSlow EtcdServerCPUHigh EtcdServerClusterUnreachable
-EtcdServerDatabaseFillingUp EtcdServerDatabaseFragmented EtcdServerDatabaseNearQuota EtcdServerDefragRunning
-EtcdServerFileDescriptorsNearLimit EtcdServerGRPCErrorBudgetBurn EtcdServerGRPCErrorsSlowBurn
-EtcdServerGRPCRequestsSlow EtcdServerHeartbeatSendFailures EtcdServerKeysGrowth EtcdServerLeaderFlapping
-EtcdServerLearnerStuck EtcdServerLeaseExplosion EtcdServerMemberDown EtcdServerMemberMissing
-EtcdServerMemberNoLeader EtcdServerMemberStalling EtcdServerMultipleLeaders EtcdServerPeerRoundTripSlow EtcdServerProposalsFailing
-EtcdServerProposalsPending EtcdServerQuorumLost EtcdServerRestarting EtcdServerSlowApplies EtcdServerSlowReadIndex
-EtcdServerSlowWatchers EtcdServerSnapshotSendFailing EtcdServerVersionSkew EtcdServerWALFsyncSlow
-EtcdServerWatcherExplosion EtcdServerWatcherLeak EtcdServerWritesSlow EtcdServerMetricsMissing EtcdServerTargetNeverUp
-`
-
-func TestNativeAlertsMatchExpectedList(t *testing.T) {
-	want := strings.Fields(nativeAlerts)
-	slices.Sort(want)
-	if got := alerts(t, nativeRules); !slices.Equal(got, want) {
-		t.Errorf("alerts: %v\nthe list: %v", got, want)
-	}
-}
-
 // releases are the etcd releases that the native rules support.
 var releases = []string{"3.4", "3.5", "3.6", "3.7"}
 

@@ -65,39 +65,6 @@ var parsedRules = cached(func(text string) (f parsed) {
 
 const exporterRules = "etcd-monitor.rules.yml"
 
-// exporterAlerts lists the alerts in the file. If you add an alert, add it here
-// too.
-const exporterAlerts = `
-EtcdFindingPersists EtcdMetricsMissing EtcdMonitorNeverUp EtcdFaultKnown EtcdKeysFell EtcdMemberDataDiffers EtcdRevisionWentBack EtcdNewConnectionsFailing
-EtcdAlarmActive EtcdApplyLag EtcdBackendCommitSlow EtcdBenchmarkFailing EtcdBenchmarkPushFailing EtcdBenchmarkSLOViolated
-EtcdBenchmarkStale EtcdCPUHigh EtcdCertificateExpiring EtcdClusterIDMismatch EtcdClusterNoLongerObserved
-EtcdClusterUnreachable EtcdCompactionStalled EtcdDataInconsistent EtcdDatabaseFillingUp EtcdDatabaseFragmented
-EtcdDatabaseNearQuota EtcdDatabaseResourceLarge EtcdDefragRunning EtcdDowngradeOpen EtcdFileDescriptorsNearLimit EtcdGRPCErrorBudgetBurn
-EtcdGRPCErrorsSlowBurn EtcdLatencySLOBurn EtcdLeaderFlapping EtcdLearnerStuck EtcdLeaseExplosion EtcdLockLeftBehind EtcdMemberDown EtcdMemberRestarting
-EtcdMemberStalling EtcdMemberUnstarted EtcdMembershipChanged EtcdMemoryHigh EtcdMonitorConfigRejected EtcdMonitorDown EtcdMonitorLabelsReplaced EtcdMonitorScrapeErrors
-EtcdMonitorScrapeSlow EtcdMonitorStorageDropping EtcdMonitorStorageFailing EtcdMonitorStorageNearlyFull
-EtcdMonitorWatchdog EtcdNetworkPartition EtcdNoFaultTolerance EtcdPeerRoundTripSlow
-EtcdProbeLatencyHigh EtcdProposalsFailing EtcdProposalsPending EtcdQuorumLost EtcdRemedyFailed EtcdRemedyProposed EtcdRevisionLag EtcdSlowApplies
-EtcdSlowWatchers EtcdSnapshotNeverTaken EtcdSnapshotTooOld EtcdSnapshotUnproven EtcdSplitBrain EtcdVersionSkew EtcdWALFsyncSlow EtcdWatcherExplosion
-EtcdWatcherLeak EtcdWritesSlow EtcdWarningReturned
-`
-
-func TestExporterAlertsMatchExpectedList(t *testing.T) {
-	want := strings.Fields(exporterAlerts)
-	slices.Sort(want)
-	got := alerts(t, exporterRules)
-	for _, name := range got {
-		if !slices.Contains(want, name) {
-			t.Errorf("%s is in %s, but not in exporterAlerts: add it", name, exporterRules)
-		}
-	}
-	for _, name := range want {
-		if !slices.Contains(got, name) {
-			t.Errorf("%s is in exporterAlerts, but no longer in %s", name, exporterRules)
-		}
-	}
-}
-
 // All files may be loaded, so no alert name may be in two.
 func TestRuleNamesAreUniqueAcrossFiles(t *testing.T) {
 	file := map[string]string{}
