@@ -11,7 +11,7 @@ import (
 
 // TestNoNewInternalTypeIsReachable keeps the public API from growing by accident: the next release would have to
 // promise every exported field and method of a newly reachable type. Nothing regenerates the list, so neither
-// make record-release nor make golden can extend it.
+// make record-release nor make generate can extend it.
 func TestNoNewInternalTypeIsReachable(t *testing.T) {
 	const list = "internal/tests/repotest/testdata/reachable.txt"
 	unlisted := internalTypes(exportedNames(t, importable(t)))
