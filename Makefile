@@ -231,14 +231,14 @@ update_basic = $(UPDATE) -basic $(1) -- -vet off
 CHART_TESTS = ./internal/tests/deploytest
 
 # This is the order of the generators. Each step reads, or is compiled with, what the earlier ones write:
-#   1. the rules that say which warnings are muted, from the inhibition rules
+#   1. the parts of rules that repeat the inhibition rules and the catalogue of checks
 #   2. the whole rule files, from their subjects
 #   3. the configuration's table of alerts, from the rule files
 #   4. the dashboards
 #   5. the documents, golden files and test fixtures, none of which reads another
 #   6. the chart's copies of rules and dashboards, and its schema, from docs/configuration.md
 generate: ## regenerate everything that needs only Go; review the diff
-	@$(call update_basic,-run '^TestMutedRecordsMatchInhibitionRules$$' ./internal/tests/ruletest)
+	@$(call update_basic,-run '^Test(MutedRecords|CatchAllAlertCodes)' ./internal/tests/ruletest)
 	@$(COMPILE) run ./tools/rules
 	@$(call update_basic,-run '^TestAlertTableMatchesRules$$' ./internal/tests/ruletest)
 	@$(COMPILE) run ./tools/dashboards

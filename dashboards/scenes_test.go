@@ -82,7 +82,7 @@ func only(all map[string]*grafanatest.Dashboard, names ...string) map[string]*gr
 
 func ofClusters(names ...string) grafanatest.Values { return grafanatest.Values{"cluster": names} }
 
-// TestPanelContentsMatchGoldenFiles compares what each panel shows with golden files. Its other checks hold even after -update.
+// TestPanelContentsMatchGoldenFiles compares what each panel shows with golden files. Its other checks must pass before they are rewritten.
 func TestPanelContentsMatchGoldenFiles(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()

@@ -20,6 +20,7 @@ groups:
 
       # Findings that have no alert of their own. If another alert already reports the finding,
       # this one does not start, but it does continue if it is already firing.
+      # `make generate` copies the codes from the catalogue of checks.
       - alert: EtcdFindingPersists
         expr: >-
           group by (cluster, code, member) (last_over_time(etcd_monitor_cluster_finding{

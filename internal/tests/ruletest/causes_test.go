@@ -2,12 +2,14 @@ package ruletest
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/golden"
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
@@ -63,6 +65,9 @@ func TestAlertDescriptionsBeginWithTheCause(t *testing.T) {
 	}
 }
 
+// catchAllSelector matches the selector of the alert for findings without their own. The group is its list of codes.
+var catchAllSelector = regexp.MustCompile(`alert: ` + check.CatchAll + `\n(?: {8}.*\n)*? {12}(code=~".*")\n`)
+
 func TestCatchAllAlertCodesMatchCheckCatalogue(t *testing.T) {
 	var codes []string
 	for _, c := range check.All() {
@@ -72,10 +77,13 @@ func TestCatchAllAlertCodesMatchCheckCatalogue(t *testing.T) {
 	}
 	slices.Sort(codes)
 
-	want := `code=~"` + strings.Join(codes, "|") + `"`
-	if !slices.ContainsFunc(bundledAlerts(t), func(r rule) bool { return r.Alert == check.CatchAll && strings.Contains(r.Expr, want) }) {
-		t.Errorf("%s must select %s", check.CatchAll, want)
+	const file = "exporter/causes.yml"
+	text := read(t, file)
+	found := catchAllSelector.FindStringSubmatchIndex(text)
+	if found == nil {
+		t.Fatalf("in %s, %s does not select findings by code", file, check.CatchAll)
 	}
+	golden.Check(t, file, text[:found[2]]+`code=~"`+strings.Join(codes, "|")+`"`+text[found[3]:])
 }
 
 // Two sites may have clusters and members of the same name.
