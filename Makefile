@@ -113,9 +113,8 @@ check: ## check formatting, then run vet and the basic tests of all packages wit
 		[ -z "$$bad" ] || { echo "not formatted (make fmt): $$bad"; exit 1; }
 	$(COMPILE) test -short -vet all $(PACKAGES)
 
-CHECK_SKIPS = $(if $(CI),-skips .ci/skips.txt)
 TESTRUN = GO='$(GO)' ETCDTEST_MEMBER='$(CURDIR)/.build/member' ETCDTEST_EXPORTER='$(CURDIR)/.build/etcd-monitor' \
-	.build/testrun -timeout $(TIMEOUT) $(CHECK_SKIPS)
+	.build/testrun -timeout $(TIMEOUT) $(if $(CI),-skips .ci/skips.txt)
 # These tests take minutes, so they start first. Otherwise a tier would end with idle CPUs.
 LONG = ^Test(Kubernetes|PresetPodsRunOnRealNode|DiagnoseFindsSingleHostFaults|RepairQuorumAfterRandomDisasters|AlertsOfTwoSitesStaySeparate|MonitoringCausesNoRaftProposals|RealEtcdMetricsMatchIndependentClient)$$
 in_part = -part '$(TEST_PART)' -results .build/tests-$(1)$(TEST_PART:%=-%).txt
@@ -298,7 +297,7 @@ drills: tools test-programs ## follow the runbooks on real etcd 3.5, 3.6 and 3.7
 
 soak: tools ## run the soak tests and all randomised tests with a new seed (hours; SOAK=Walk or PART=1/6 selects a subset)
 	@$(COMPILE) -o .build/testrun ./tools/testrun
-	@GO='$(GO)' SOAK='$(SOAK)' PART='$(PART)' tools/soak.sh .build/testrun $(CHECK_SKIPS)
+	@GO='$(GO)' SOAK='$(SOAK)' PART='$(PART)' tools/soak.sh .build/testrun -skips .ci/skips.txt
 
 FAULTS ?= all
 faults: tools ## test the bundled alerts against real faults and write docs/fault-matrix.md (half an hour; FAULTS="a,b" selects a subset)
