@@ -169,8 +169,21 @@ func requireDataDir(s Site, dataDir string, ids []uint64, exceptions ...string) 
 
 	isRight := strings.Join(append([]string{`[ -z "$other_dir" ]`}, exceptions...), " || ")
 	return append(
-		[]string{Call("find_other_dir", dataDir, encodeIDs(ids...), s.unit(), s.manifest())},
+		[]string{defineConfiguredDirs(s), Call("find_other_dir", dataDir, encodeIDs(ids...), s.unit())},
 		display.If("! { "+isRight+"; }", Call("fail_with_other_dir", dataDir, s.dataDirFlag))...)
+}
+
+// defineConfiguredDirs returns the shell function configured_dirs, which prints the data directories in etcd's
+// settings. The step defines it, so that a plan has no commands of another platform.
+func defineConfiguredDirs(s Site) string {
+	source := ":"
+	switch {
+	case s.manifest() != "":
+		source = Call("dirs_in_manifest", s.manifest())
+	case s.unit() != "":
+		source = Call("dirs_in_unit", s.unit())
+	}
+	return display.Function("configured_dirs", source)
 }
 
 // CreateDataDir returns a script line that creates dataDir if it is missing, for the user of the site's unit.

@@ -55,6 +55,7 @@ dirs_in_unit() { # The paths of a container or a sandbox are not those of the ho
 }
 
 dirs_in_manifest() {
+  [ -r "$1" ] || return 0
   values_of '\bpath' <"$1" | while read -r volume; do [ ! -d "$volume/member" ] || printf '%s\n' "$volume"; done
 }
 
@@ -81,7 +82,7 @@ kind_of_dir() { # Compares the value $1 of a setting with the planned directory 
   fi
 }
 
-# Sets other_dir if etcd uses another directory than $1. The member has the IDs $2, and the unit $3 or the manifest $4.
+# Sets other_dir if etcd uses another directory than $1. The member has the IDs $2, and may have the unit $3.
 # Settings override each other, so they count only if their values agree. Otherwise, a running etcd decides.
 find_other_dir() {
   other_dir=''
@@ -89,7 +90,7 @@ find_other_dir() {
     holds_member "$1/member" "$2" || other_dir=$(open_data_dir "$2" '')
     return 0
   fi
-  values=$([ -z "$3" ] || dirs_in_unit "$3"; [ ! -r "$4" ] || dirs_in_manifest "$4") || :
+  values=$(configured_dirs) || :
   case $(for value in $values; do kind_of_dir "$value" "$1"; done | sort -u) in
     planned) ;;
     other) other_dir=$(printf '%s\n' "$values" | tail -n 1) ;;
