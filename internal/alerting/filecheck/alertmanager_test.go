@@ -145,7 +145,7 @@ receivers:
 func TestSupportedKeysMatchPinnedAlertmanager(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
-	cmd := suite.Command(t, "bash", "../compile.sh", "run", "./keys")
+	cmd := suite.Command(t, "bash", "../../compile.sh", "run", "./keys")
 	cmd.Dir = repo + "tools/pinned/alertmanager"
 	var errs strings.Builder
 	cmd.Stderr = &errs
