@@ -123,7 +123,7 @@ func TestChartAndProgramKeepTextsOfCustomRules(t *testing.T) {
 func TestChartAndProgramRefuseOversizedCustomRules(t *testing.T) {
 	suite.Kubernetes(t)
 	dir := t.TempDir()
-	entries := fmt.Sprintf(`{"EtcdMemberDown": {"annotations": {"own": %q}}}`, strings.Repeat("a", 480_000))
+	entries := fmt.Sprintf(`{"EtcdMemberDown": {"annotations": {"own": %q}}}`, strings.Repeat("a", 520_000))
 	c, err := loadCustomRules(t, dir, entries)
 	etcdtest.OK(t, err)
 	values := filepath.Join(dir, "values.yml")

@@ -3,6 +3,7 @@ package deploytest
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -31,11 +32,16 @@ func checkSizes(t *testing.T, all []object) {
 		limits.AppliedObject.Check(t, identity(t, o), string(applied))
 		t.Logf("%s has %d bytes", identity(t, o), len(applied))
 	}
+	checkLoadable(t, all, limits.OperatorRules)
+}
 
+// checkLoadable measures the rule files that the Prometheus Operator makes of the objects.
+func checkLoadable(t *testing.T, all []object, limit limits.Limit) {
+	t.Helper()
 	for _, o := range ofKind(all, "PrometheusRule") {
-		file, err := yaml.Marshal(o["spec"])
+		file, err := yaml.Dump(o["spec"], yaml.WithIndent(2), yaml.WithCompactSeqIndent())
 		etcdtest.OK(t, err)
-		limits.OperatorRules.Check(t, identity(t, o), string(file))
+		limit.Check(t, identity(t, o), string(file))
 	}
 }
 
@@ -161,11 +167,10 @@ func TestChartScopedRulesFitWithSeveralNamespaces(t *testing.T) {
 	withNames(9)
 }
 
-// Every selector repeats the names, so a new rule in the largest object reduces the number of clusters that fit.
-// Version 1.4.0 accepted 50 of these clusters, and kubectl could apply it with 19.
-func TestChartScopedRulesFitAsManyClustersAsV140(t *testing.T) {
+// Every selector repeats the names of the clusters, so these values make the largest objects.
+func TestChartContinuesLargeRulesInFurtherObjects(t *testing.T) {
 	suite.Kubernetes(t)
-	withClusters := func(count int) []object {
+	withClusters := func(dir string, count int) []object {
 		var clusters []object
 		for i := range count {
 			clusters = append(clusters, object{"name": fmt.Sprintf("prod-eu-west-%02d", i), "endpoints": []string{"http://etcd:2379"}})
@@ -173,11 +178,46 @@ func TestChartScopedRulesFitAsManyClustersAsV140(t *testing.T) {
 
 		file := filepath.Join(t.TempDir(), "values.json")
 		writeJSON(t, file, object{"preset": "external", "config": object{"clusters": clusters}})
-		return render(t, "a", chart, "--values="+file, ownOnly, "--set=dashboards.enabled=false,prometheusOperator.enabled=true")
+		return render(t, "a", dir, "--values="+file, ownOnly,
+			"--set=dashboards.enabled=false,prometheusOperator.enabled=true,prometheusOperator.nativeRules=true")
+	}
+	groups := slices.Sorted(maps.Keys(objectsOfGroups(t, withClusters(chart, 1))))
+
+	// With version 1.5.0, kubectl could apply 19 of these clusters, and the operator accepted 50.
+	checkApplicable(t, withClusters(chart, 19))
+	for _, count := range []int{19, 50, 150} {
+		made := withClusters(chart, count)
+		checkLoadable(t, made, limits.RuleFile)
+		if got := slices.Sorted(maps.Keys(objectsOfGroups(t, made))); !slices.Equal(got, groups) {
+			t.Errorf("%d clusters have the groups %q, want %q", count, got, groups)
+		}
 	}
 
-	checkApplicable(t, withClusters(19))
-	withClusters(50)
+	released := earlierChart(t, "2ee16674")
+	for _, count := range []int{12, 21, 40} {
+		now := objectsOfGroups(t, withClusters(chart, count))
+		for group, before := range objectsOfGroups(t, withClusters(released, count)) {
+			if now[group] != before {
+				t.Errorf("with %d clusters, %s of 1.6.0 moves from %s to %s", count, group, before, now[group])
+			}
+		}
+	}
+}
+
+// objectsOfGroups returns the object that contains each rule group.
+func objectsOfGroups(t *testing.T, all []object) map[string]string {
+	t.Helper()
+	places := map[string]string{}
+	for _, o := range ofKind(all, "PrometheusRule") {
+		for _, group := range in[[]any](t, o, "spec", "groups") {
+			name := in[string](t, group.(object), "name")
+			if places[name] != "" {
+				t.Errorf("%s is in %s and %s", name, places[name], identity(t, o))
+			}
+			places[name] = identity(t, o)
+		}
+	}
+	return places
 }
 
 // Prometheus keeps the state of an alert only while its group stays in the same object.

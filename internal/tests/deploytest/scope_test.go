@@ -159,7 +159,7 @@ func TestChartReleaseAlertsOnlyOnItsOwnClusters(t *testing.T) {
 func TestChartRejectsValuesThatBreakRuleScoping(t *testing.T) {
 	suite.Kubernetes(t)
 	var many []string
-	for i := range 100 {
+	for i := range 1000 {
 		many = append(many, fmt.Sprint("some-team-", i))
 	}
 

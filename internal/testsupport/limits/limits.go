@@ -29,7 +29,8 @@ var (
 
 	Annotations   = Limit{262144, Bytes, "Kubernetes' TotalAnnotationSizeLimitB; kubectl apply stores the object's JSON in an annotation"}
 	AppliedObject = Limit{Annotations.Max * 6 / 7, Bytes, "6/7 of " + Annotations.Source}
-	OperatorRules = Limit{524288 * 4 / 5, Bytes, "4/5 of the Prometheus Operator's limit for a rule file, in pkg/operator/rules.go"}
+	RuleFile      = Limit{524288, Bytes, "the Prometheus Operator's limit for a rule file, in pkg/operator/rules.go"}
+	OperatorRules = Limit{RuleFile.Max * 4 / 5, Bytes, "4/5 of " + RuleFile.Source}
 
 	Query = Limit{16384, Bytes, "the default of -search.maxQueryLen in VictoriaMetrics"}
 

@@ -38,13 +38,6 @@ refuses unsafe changes, except those that depend on other values. .reserved list
 {{- end }}
 {{- end }}
 
-{{/* Fails if the operator would ignore an object, because its rules exceed 512 KiB. Takes the root and the rules. */}}
-{{- define "etcd-monitor.customRules.fit" -}}
-{{- if and ((index . 0).Values.config.prometheus).custom_rules (gt (len (index . 1)) 500000) }}
-{{- fail "\n\nThe rules are too large for the Prometheus Operator: shorten the texts in config.prometheus.custom_rules.\n" }}
-{{- end }}
-{{- end }}
-
 {{/* Returns "true" if an entry for NAME/critical turns that page into a warning. */}}
 {{- define "etcd-monitor.customRules.demotes" -}}
 {{- $found := false }}

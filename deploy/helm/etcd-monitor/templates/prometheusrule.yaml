@@ -17,30 +17,13 @@ state of its alerts. internal/alerting/rulefile/prometheusrule.go has the same l
 {{- $_ := set $bySuffix "-native" (include "etcd-monitor.groups" (dict "root" . "file" "files/etcd-native.rules.yml") | fromYamlArray) }}
 {{- end }}
 
-{{- $metadata := include "etcd-monitor.selected" (dict "root" . "kind" "Prometheus" "selector" "ruleSelector") | fromYaml }}
-{{- $unselected := include "etcd-monitor.unselected" (dict "root" . "kind" "Prometheus" "value" "prometheusOperator.labels") }}
-{{- range $suffix, $groups := $bySuffix }}
-{{- $text := toYaml $groups }}
-{{- /* The operator ignores an object whose rules exceed 512 KiB. */}}
-{{- if and $scoped (gt (len $text) 500000) }}
-{{- fail "\n\nThe rules are too large for the Prometheus Operator, because prometheusOperator.ownClustersOnly lists every cluster or namespace in them.\nSplit the clusters across several releases, or disable ownClustersOnly.\n" }}
+{{- $common := dict "root" . }}
+{{- if $scoped }}
+{{- $_ := set $common "annotations" (dict "etcd.clay.io/clusters" (include "etcd-monitor.clusters" .)) }}
+{{- else }}
+{{- $_ := set $common "comment" "These cover all clusters. Beside another release or alias, alerts fire twice: set prometheusOperator.ownClustersOnly." }}
 {{- end }}
-{{- include "etcd-monitor.customRules.fit" (list $ $text) }}
----
-apiVersion: monitoring.coreos.com/v1
-kind: PrometheusRule
-{{- with $unselected }}{{ . | nindent 0 }}{{ end }}
-metadata:
-  {{- merge (dict "name" (print $metadata.name $suffix)) $metadata | toYaml | nindent 2 }}
-  {{- if $scoped }}
-  annotations:
-    etcd.clay.io/clusters: {{ include "etcd-monitor.clusters" $ | quote }}
-  {{- end }}
-spec:
-  {{- if not $scoped }}
-  # These cover all clusters. Beside another release or alias, alerts fire twice: set prometheusOperator.ownClustersOnly.
-  {{- end }}
-  groups:
-    {{- $text | nindent 4 }}
+{{- range $suffix, $groups := $bySuffix }}
+{{- include "etcd-monitor.ruleObjects" (merge (dict "suffix" $suffix "groups" $groups) $common) }}
 {{- end }}
 {{- end }}
