@@ -35,6 +35,9 @@ etcd:
   # The value of etcd's --quota-backend-bytes. It is used only if the members do not
   # report their quota. 0 means unknown.
   db_quota_bytes: 0
+  # Selects node_exporter's series of the file systems that hold the members' data.
+  # With it, "render" adds alerts about their free space.
+  #data_volume: '{job="node", mountpoint="/var/lib/etcd"}'
   # The files are reloaded when they change. "enabled: false" turns TLS off.
   tls:
     #enabled: true

@@ -50,6 +50,11 @@ var clusterKeys = []key{
 		path: "db_quota_bytes", kind: kindSize, def: "0", flag: "db-quota-bytes",
 		doc: "The members' --quota-backend-bytes value, for etcd versions that do not report it; 0 if unknown.",
 	},
+	{
+		path: "data_volume", kind: kindText, check: checkDataVolume,
+		doc: "Selector for node_exporter's series of the file systems that hold the members' data, " +
+			"such as `{job=\"node\", mountpoint=\"/var/lib/etcd\"}`. With it, `render` adds alerts about their free space.",
+	},
 	{path: "tls", kind: kindSection, doc: "TLS for connections to etcd. The files are read again for each handshake, so renewed certificates are picked up."},
 	{
 		path: "tls.enabled", kind: kindBool, derivedDefault: "true if any other `tls` key is set",

@@ -15,13 +15,19 @@ type sample struct{ good, bad, says string }
 // samples has the values for every key with a check, and for the kinds. The
 // keys of a cluster have no prefix (etcd or clusters[]).
 var samples = map[string]sample{
-	"name":              {`x | "a b" | Ünïcode | "` + strings.Repeat("n", 128) + `"`, `"" | "a\nb" | "` + strings.Repeat("n", 129) + `"`, "1 to 128 printable characters"},
-	"endpoints":         {"[a:1] | [http://a:1, 'https://[::1]:2'] | [a:1, a:1]", "[a] | [a:0] | [a:70000] | ['ftp://a:1'] | ['a:1,b:1'] | ['http://u:p@a:1'] | ['http://a:1/x']", "endpoint"},
-	"dns_srv":           {"example.com | _x.example.com. | localhost", "'a b' | http://a.example | -a.example | a..b", "is not a domain"},
-	"metrics_urls":      {"[http://a:2381] | [http://a:2381/metrics]", "[a:2381] | ['http://u:p@a:1'] | [ftp://a:1]", ""},
-	"labels":            {"{env: prod, a_b1: ''}", "{1a: x} | {a-b: x} | {__x: x} | {cluster: x} | {member: x} | {member_id: x} | {instance: x} | {job: x} | {via: x}", "label"},
-	"dial_timeout":      {"10ms | 1m", "9ms | 61s | -1s | 1d", "than"},
-	"db_quota_bytes":    {"0 | 8589934592 | 8GiB | 512MiB", "8GB | -1 | 1.5GiB | 2048TiB", "is"},
+	"name":           {`x | "a b" | Ünïcode | "` + strings.Repeat("n", 128) + `"`, `"" | "a\nb" | "` + strings.Repeat("n", 129) + `"`, "1 to 128 printable characters"},
+	"endpoints":      {"[a:1] | [http://a:1, 'https://[::1]:2'] | [a:1, a:1]", "[a] | [a:0] | [a:70000] | ['ftp://a:1'] | ['a:1,b:1'] | ['http://u:p@a:1'] | ['http://a:1/x']", "endpoint"},
+	"dns_srv":        {"example.com | _x.example.com. | localhost", "'a b' | http://a.example | -a.example | a..b", "is not a domain"},
+	"metrics_urls":   {"[http://a:2381] | [http://a:2381/metrics]", "[a:2381] | ['http://u:p@a:1'] | [ftp://a:1]", ""},
+	"labels":         {"{env: prod, a_b1: ''}", "{1a: x} | {a-b: x} | {__x: x} | {cluster: x} | {member: x} | {member_id: x} | {instance: x} | {job: x} | {via: x}", "label"},
+	"dial_timeout":   {"10ms | 1m", "9ms | 61s | -1s | 1d", "than"},
+	"db_quota_bytes": {"0 | 8589934592 | 8GiB | 512MiB", "8GB | -1 | 1.5GiB | 2048TiB", "is"},
+	"data_volume": {
+		`'' | job="node" | '{job="node", mountpoint=~"/a#b.*",}' | "{a='b',\n c='d'}"`,
+		`' ' | '{}' | /var/lib/etcd | 'up{a="b"}' | '{__name__="up"}' | '{"up"}' | '{a="b"}[5m]' | '{a="b"} offset 5m' | '{a="b"} @ 0' | ` +
+			`'{a="b"} or {c="d"}' | 'a="b"} or {c="d"' | 'sum({a="b"})' | '{a="b"} # c' | 'a="b"} #' | '{a=~"("}'`,
+		"selector",
+	},
 	"tls.server_name":   {"etcd.example.com", "'a b' | https://a", "is not a domain"},
 	"thresholds.number": {"0.1 | 100 | 1e3", "0 | -1 | .nan | .inf | 1e16", "is no"},
 	"thresholds.ratio":  {"0 | 0.05 | 1", "-0.1 | .nan | .inf", "is no"},

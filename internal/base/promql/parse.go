@@ -56,13 +56,28 @@ func Metrics(query string) ([]string, error) {
 	return slices.Compact(names), nil
 }
 
+// HasComment reports whether a text that [ParseSelector] accepts contains a comment.
+func HasComment(selector string) bool {
+	for lexer := parser.Lex(inBraces(selector)); ; {
+		var token parser.Item
+		lexer.NextItem(&token)
+		if token.Typ == parser.COMMENT || token.Typ == parser.EOF || token.Typ == parser.ERROR {
+			return token.Typ == parser.COMMENT
+		}
+	}
+}
+
+func inBraces(selector string) string {
+	selector = strings.TrimSpace(selector)
+	if strings.HasPrefix(selector, "{") {
+		return selector
+	}
+	return "{" + selector + "}"
+}
+
 // ParseSelector parses label matchers such as job="etcd", with or without braces, and returns them without braces.
 func ParseSelector(text string) (string, error) {
-	text = strings.TrimSpace(text)
-	if !strings.HasPrefix(text, "{") {
-		text = "{" + text + "}"
-	}
-	matchers, err := parser.NewParser(parser.Options{}).ParseMetricSelector(text)
+	matchers, err := parser.NewParser(parser.Options{}).ParseMetricSelector(inBraces(text))
 	if err != nil {
 		return "", fmt.Errorf(`is not a list of matchers like job="etcd": %w`, err)
 	}
