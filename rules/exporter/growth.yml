@@ -157,10 +157,9 @@ groups:
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
       # Exists if a database that is filling up has less than a quarter of an hour left, and its
-      # file is over half the quota and still growing, or growth that was compacted away has resumed.
-      # In that case the forecast is old, so the data must also be growing fast enough to count as a flood.
+      # file is over half the quota and still growing. Growth into free pages may be a regular batch.
       # The value is at least a minute, because 0 marks a held page.
-      # Tested in rules/tests/exporter_growth_filling.yml.
+      # Tested in rules/tests/exporter_growth_filling.yml and internal/tests/faulttest/batches_test.go.
       - record: etcd_monitor:db_seconds_left
         expr: >-
           clamp_min(round(
@@ -168,13 +167,7 @@ groups:
           , 60), 60)
           and on (cluster, member) etcd_monitor:db_filling_seconds
           and on (cluster, member) etcd_monitor:db_file_ratio > 0.5
-          and on (cluster, member) (
-            etcd_monitor:db_file_ratio > etcd_monitor:db_file_ratio offset 3m
-            or (
-              420 * (1 - etcd_monitor:db_data_ratio) / etcd_monitor:db_data_burst_ratio < 40 * 60
-              and last_over_time(etcd_monitor:db_growth_undone[1h]) unless etcd_monitor:db_growth_paused
-            )
-          )
+          and on (cluster, member) etcd_monitor:db_file_ratio > etcd_monitor:db_file_ratio offset 3m
 
       # Databases for which the page must continue. Unlike keep_firing_for, this ends with a repair
       # and does not repeat an old forecast.

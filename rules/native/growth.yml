@@ -142,15 +142,9 @@ groups:
         expr: |-
           # Less than a quarter of an hour is left.
           clamp_min(round(etcd_server:db_filling_seconds < 15 * 60, 60), 60)
-          # The file is over half the quota, and is still growing, or growth that was compacted away has resumed.
+          # The file is over half the quota, and is still growing.
           and etcd_server:db_file_ratio > 0.5
-          and (
-            etcd_server:db_file_ratio > etcd_server:db_file_ratio offset 3m
-            or (
-              420 * (1 - etcd_server:db_data_ratio) / etcd_server:db_data_burst_ratio < 40 * 60
-              and last_over_time(etcd_server:db_growth_undone[1h]) unless etcd_server:db_growth_paused
-            )
-          )
+          and etcd_server:db_file_ratio > etcd_server:db_file_ratio offset 3m
 
       # Databases for which the page must continue.
       # Tested in rules/tests/native_growth_filling.yml.

@@ -112,6 +112,10 @@ tests:
         expr: count by (cluster) (ALERTS{alertname="EtcdDatabaseFillingUp"})
         exp_samples: [{value: 2, labels: '{cluster="full"}'}, {value: 2, labels: '{cluster="kept"}'}]
       - eval_time: 43m
+        expr: count by (cluster, severity) (ALERTS{alertname="EtcdDatabaseFillingUp",cluster=~"compacted|again"})
+        exp_samples: [{value: 1, labels: '{cluster="again",severity="warning"}'}]
+      # The page waits for the file to grow.
+      - eval_time: 58m
         expr: count by (cluster) (ALERTS{alertname="EtcdDatabaseFillingUp",cluster=~"compacted|again"})
         exp_samples: [{value: 2, labels: '{cluster="again"}'}]
 

@@ -103,6 +103,17 @@ func (s span) String() string {
 // firings has the spans of each alert, in order. A key is NAME/SEVERITY, a space, and the other labels.
 type firings map[string][]span
 
+// of returns the spans of the alerts with this NAME/SEVERITY.
+func (f firings) of(name string) []span {
+	var spans []span
+	for _, key := range slices.Sorted(maps.Keys(f)) {
+		if strings.HasPrefix(key, name+" ") {
+			spans = append(spans, f[key]...)
+		}
+	}
+	return spans
+}
+
 func (in evaluation) firing(t *testing.T, files []string) firings {
 	if *firingCache == "" {
 		return readFirings(t, in.posts(t, files...))
