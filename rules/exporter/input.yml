@@ -107,21 +107,25 @@ groups:
           )
           unless on (job, instance) last_over_time(etcd_monitor_build_info[1h])
 
-      # A target that has never been up can be recognised as an exporter only by its job name.
+      # A target that has never been up can be recognised as an exporter only by its job: either
+      # by the name, or by other /probe targets that have responded.
       # EtcdMonitorDown covers exporters and /probe targets that were up before, and the case that there is none at all.
       - alert: EtcdMonitorNeverUp
         expr: >-
-          max by (job, instance) (up{job=~".*etcd-monitor([^a-z].*)?", job!~".*etcd-monitor-(operator|benchmark).*", via!="proxy"}) == 0
+          max by (job, instance) (
+            up{job=~".*etcd-monitor([^a-z].*)?", job!~".*etcd-monitor-(operator|benchmark).*", via!="proxy"}
+            or (up and on (job) etcd_monitor:probe_target)
+          ) == 0
           and on () etcd_monitor_build_info
           unless on (job, instance) (ALERTS{alertname="EtcdMonitorDown"} or etcd_monitor:probe_target)
         for: 15m
         labels: {severity: warning, origin: exporter, kind: monitor_never_up, type: monitoring}
         annotations:
-          summary: 'Prometheus has never reached etcd-monitor {{ $labels.instance }}.'
+          summary: 'Prometheus has never reached the etcd-monitor target {{ $labels.instance }}.'
           description: >-
             Every scrape of {{ $labels.instance }} (job {{ $labels.job }}) is failing, with no record of an
-            earlier success. Clusters that only this exporter monitors could fail without an alert.
-          resolved: 'Prometheus had never reached etcd-monitor {{ $labels.instance }}.'
+            earlier success. Clusters that only this target reports could fail without an alert.
+          resolved: 'Prometheus had never reached the etcd-monitor target {{ $labels.instance }}.'
           command: etcd-monitor check prometheus http://localhost:9090
           run_on: the Prometheus host
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerTargetNeverUp.md

@@ -2,6 +2,7 @@ package ruletest
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -105,6 +106,25 @@ func TestProbeTargetsThatWereUpAreNotReportedAsNeverUp(t *testing.T) {
 	all = slices.DeleteFunc(all, func(r rule) bool { return r.Labels["severity"] == "none" })
 	judge(t, all, "1m", series+"\n",
 		expectation("30m", `group by (instance) (ALERTS{alertname=~".*NeverUp",alertstate="firing"})`, `instance="north"`, `instance="south"`))
+}
+
+// A site may have only the exporter's rules, and may give the job of its /probe targets any name.
+func TestProbeTargetsThatNeverWorkedAreReported(t *testing.T) {
+	suite.Rules(t)
+	t.Parallel()
+	var (
+		steady = targetLife{metrics: "1x30", up: "1x30"}
+		never  = targetLife{metrics: "_", up: "0x30"}
+	)
+	manual := regexp.MustCompile(`job_name: (\S+)\n +metrics_path: /probe`).FindStringSubmatch(read(t, "../docs/tuning.md"))
+	if manual == nil {
+		t.Fatal("the manual has no job for /probe")
+	}
+
+	series := steady.exporter("a") + never.probe(manual[1], "alone") +
+		steady.probe("etcd-clusters", "east") + never.probe("etcd-clusters", "misspelt") + never.probe("node", "foreign")
+	judge(t, rulesOf(t, exporterRules), "1m", series+"\n",
+		expectation("30m", `group by (instance) (ALERTS{kind="monitor_never_up",alertstate="firing"})`, `instance="alone"`, `instance="misspelt"`))
 }
 
 // expectMonitorDown returns a test of the instances for which EtcdMonitorDown has fired, and of when it began.
