@@ -105,27 +105,29 @@ groups:
             , "resource", ".", "resource", "group"), "resource", "$1", "resource", "(.*)[.]")
           , "was", "", "job"), "job", "", "cluster", ".+"))
 
-      # Lists are excluded, because their duration depends on their size.
+      # Lists are excluded, because their duration depends on their size. Since 1.38, the read that
+      # precedes an update or a deletion is no longer called get.
       - record: etcd_apiserver:request_duration_seconds:p99
         expr: >-
           histogram_quantile(0.99,
             sum by (cluster, job, operation, le) (label_replace(label_join(
-              rate(etcd_request_duration_seconds_bucket{operation=~"get|create|update|delete"}[5m])
+              rate(etcd_request_duration_seconds_bucket{operation=~"get|create|update|delete|updateGet|deleteGet"}[5m])
             , "was", "", "job"), "job", "", "cluster", ".+"))
           )
           or histogram_quantile(0.99,
             sum by (cluster, job, operation) (label_replace(label_join(
-              rate(etcd_request_duration_seconds{operation=~"get|create|update|delete"}[5m])
+              rate(etcd_request_duration_seconds{operation=~"get|create|update|delete|updateGet|deleteGet"}[5m])
             , "was", "", "job"), "job", "", "cluster", ".+"))
           )
 
       # The fraction of writes that fail. The error counter exists only after the first error.
       # Before 1.28, errors of etcd are not counted, so the API server's own responses are used
-      # instead. Those include failures of admission webhooks.
+      # instead. Those include failures of admission webhooks. Since 1.38, the counter includes writes
+      # that lost a race, which etcd has answered correctly (kubernetes/kubernetes#142484).
       - record: etcd_apiserver:write_errors:ratio_rate5m
         expr: >-
           sum by (cluster, job) (label_replace(label_join(
-            rate(etcd_request_errors_total{operation=~"create|update|delete"}[5m])
+            rate(etcd_request_errors_total{operation=~"create|update|delete",reason!="Conflict"}[5m])
             or 0 * rate(etcd_requests_total{operation=~"create|update|delete"}[5m])
           , "was", "", "job"), "job", "", "cluster", ".+"))
           /

@@ -64,6 +64,28 @@ tests:
           - {value: 1, labels: 'ALERTS{alertname="EtcdAPIServerWritesFailing",alertstate="firing",cluster="apiserver",severity="warning",origin="apiserver",kind="apiserver_writes_failing",type="errors"}'}
       - {eval_time: 15m, expr: 'count(etcd_apiserver:write_errors:ratio_rate5m{cluster=~"hook|conflicts"} == 0)', exp_samples: [{value: 2}]}
 
+  - name: Kubernetes 1.38 counts conflicts as errors, and names the reads before a write
+    interval: 1m
+    input_series:
+      - {series: 'etcd_requests_total{cluster="races",operation="update",resource="pods",instance="a:443",job="apiserver"}', values: '0+100x15'}
+      - {series: 'etcd_request_errors_total{cluster="races",operation="update",resource="pods",reason="Conflict",instance="a:443",job="apiserver"}', values: '0+60x15'}
+      - {series: 'etcd_requests_total{cluster="both",operation="create",resource="pods",instance="a:443",job="apiserver"}', values: '0+100x15'}
+      - {series: 'etcd_request_errors_total{cluster="both",operation="create",resource="pods",reason="Conflict",instance="a:443",job="apiserver"}', values: '0+60x15'}
+      - {series: 'etcd_request_errors_total{cluster="both",operation="create",resource="pods",reason="Unavailable",instance="a:443",job="apiserver"}', values: '0+8x15'}
+      - {series: 'etcd_request_duration_seconds_bucket{cluster="updates",operation="updateGet",resource="pods",le="1",instance="a:443",job="apiserver"}', values: '0+900x15'}
+      - {series: 'etcd_request_duration_seconds_bucket{cluster="updates",operation="updateGet",resource="pods",le="2",instance="a:443",job="apiserver"}', values: '0+1000x15'}
+      - {series: 'etcd_request_duration_seconds_bucket{cluster="updates",operation="updateGet",resource="pods",le="+Inf",instance="a:443",job="apiserver"}', values: '0+1000x15'}
+      - {series: 'etcd_request_duration_seconds_bucket{cluster="deletions",operation="deleteGet",resource="pods",le="1",instance="a:443",job="apiserver"}', values: '0+900x15'}
+      - {series: 'etcd_request_duration_seconds_bucket{cluster="deletions",operation="deleteGet",resource="pods",le="2",instance="a:443",job="apiserver"}', values: '0+1000x15'}
+      - {series: 'etcd_request_duration_seconds_bucket{cluster="deletions",operation="deleteGet",resource="pods",le="+Inf",instance="a:443",job="apiserver"}', values: '0+1000x15'}
+    promql_expr_test:
+      - eval_time: 15m
+        expr: group by (cluster, kind, severity) (ALERTS{kind=~"apiserver_(writes_failing|requests_slow)",alertstate="firing"})
+        exp_samples:
+          - {value: 1, labels: '{cluster="both",kind="apiserver_writes_failing",severity="warning"}'}
+          - {value: 1, labels: '{cluster="updates",kind="apiserver_requests_slow",severity="warning"}'}
+          - {value: 1, labels: '{cluster="deletions",kind="apiserver_requests_slow",severity="warning"}'}
+
   - name: inputs are missing
     interval: 1m
     input_series:
