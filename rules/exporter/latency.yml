@@ -227,15 +227,15 @@ groups:
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: latency_high, type: high_latency}
         annotations:
-          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is slow ({{ $labels.op }}).'
+          summary: '{{ with $labels.member }}Member {{ . }} of {{ end }}etcd cluster {{ $labels.cluster }} is slow ({{ $labels.op }}).'
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='latency_high',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='latency_high',member=%q}[2m]))"
             $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-            The 99th percentile latency of {{ $labels.op }} probes through {{ $labels.member }} in {{ $labels.cluster }} is
+            The 99th percentile latency of {{ $labels.op }} probes{{ with $labels.member }} through {{ . }}{{ end }} in {{ $labels.cluster }} is
             {{ $value | printf "%.3g" | humanizeDuration }}{{ range printf
             "etcd_monitor:threshold{cluster=%q,name=\"max_latency_seconds\"}" $labels.cluster | query }}; the limit is
             {{ .Value | humanizeDuration }}{{ end }}.
-          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was slow ({{ $labels.op }}).'
+          resolved: '{{ with $labels.member }}Member {{ . }} of {{ end }}etcd cluster {{ $labels.cluster }} was slow ({{ $labels.op }}).'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md

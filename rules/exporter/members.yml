@@ -36,7 +36,7 @@ groups:
             "max by (cluster) (etcd_monitor_cluster_failure_tolerance{cluster=%q})" $labels.cluster |
             query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
             {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost
-            its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop another member{{ end }}.
+            its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop a member{{ end }}.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was down.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -78,7 +78,7 @@ groups:
             "max by (cluster) (etcd_monitor_cluster_failure_tolerance{cluster=%q})" $labels.cluster |
             query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
             {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost
-            its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop another member{{ end }}.
+            its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop a member{{ end }}.
           resolved: 'The endpoint {{ $labels.endpoint }} of etcd cluster {{ $labels.cluster }} was not responding.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -117,7 +117,7 @@ groups:
             "max by (cluster) (etcd_monitor_cluster_failure_tolerance{cluster=%q})" $labels.cluster |
             query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
             {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost
-            its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop another member{{ end }}.
+            its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop a member{{ end }}.
           resolved: 'etcd cluster {{ $labels.cluster }} had a member that was added but not started.'
           command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' member list -w table
           run_on: the exporter's host, as root

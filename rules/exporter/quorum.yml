@@ -192,7 +192,7 @@ groups:
             "max by (cluster) (etcd_monitor_cluster_failure_tolerance{cluster=%q})" $labels.cluster |
             query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
             {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost
-            its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop another member{{ end }}.
+            its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop a member{{ end }}.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was cut off from its peers.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root

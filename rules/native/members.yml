@@ -203,7 +203,7 @@ groups:
             {{ range printf "max(label_replace(etcd_server:failure_tolerance, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerMemberNoLeader\"})" $labels.cluster | query -}}
             {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
             {{- else }}One more failure may cost the cluster its quorum{{ end }}
-            {{- else }}Check the quorum before you stop another member{{ end }}.
+            {{- else }}Check the quorum before you stop a member{{ end }}.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was cut off from its peers.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
@@ -228,7 +228,7 @@ groups:
             {{ range printf "max(label_replace(etcd_server:failure_tolerance, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerMemberDown\"})" $labels.cluster | query -}}
             {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
             {{- else }}One more failure may cost the cluster its quorum{{ end }}
-            {{- else }}Check the quorum before you stop another member{{ end }}.
+            {{- else }}Check the quorum before you stop a member{{ end }}.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was down.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
@@ -251,7 +251,7 @@ groups:
             {{ range printf "max(label_replace(etcd_server:failure_tolerance, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerMemberMissing\"})" $labels.cluster | query -}}
             {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
             {{- else }}One more failure may cost the cluster its quorum{{ end }}
-            {{- else }}Check the quorum before you stop another member{{ end }}.
+            {{- else }}Check the quorum before you stop a member{{ end }}.
           resolved: 'Member {{ $labels.server_id }} of etcd cluster {{ $labels.cluster }} was not being scraped.'
           command: etcd-monitor ctl --local member list -w table
           run_on: any etcd host in {{ $labels.cluster }}, as root

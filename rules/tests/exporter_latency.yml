@@ -67,6 +67,19 @@ tests:
         expr: ALERTS{alertname="EtcdProbeLatencyHigh",alertstate="firing"}
         exp_samples:
           - {value: 1, labels: 'ALERTS{alertname="EtcdProbeLatencyHigh",alertstate="firing",cluster="prod",op="write",severity="warning",origin="exporter",kind="latency_high",type="high_latency"}'}
+    alert_rule_test:
+      - alertname: EtcdProbeLatencyHigh
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {cluster: prod, op: write, severity: warning, origin: exporter, kind: latency_high, type: high_latency}
+            exp_annotations:
+              summary: etcd cluster prod is slow (write).
+              description: The 99th percentile latency of write probes in prod is 175ms; the limit is 100ms.
+              resolved: etcd cluster prod was slow (write).
+              command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
+              run_on: the exporter's host, as root
+              runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md
+              dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 
   - name: the configured limit applies
     interval: 1m

@@ -120,7 +120,7 @@ tests:
               summary: The endpoint https://etcd-3.example:2379 of etcd cluster prod is not responding.
               description: >-
                 https://etcd-3.example:2379 has not responded since etcd-monitor was started (refused). A member of prod is down
-                or never joined, or the address is out of date. Check the quorum before you stop another member.
+                or never joined, or the address is out of date. Check the quorum before you stop a member.
               resolved: The endpoint https://etcd-3.example:2379 of etcd cluster prod was not responding.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root

@@ -33,7 +33,7 @@ tests:
             exp_annotations:
               summary: Member m2 of etcd cluster prod is cut off from its peers.
               description: >-
-                m2 in prod has no current leader, so its clients cannot write. Check the quorum before you stop another member.
+                m2 in prod has no current leader, so its clients cannot write. Check the quorum before you stop a member.
               resolved: Member m2 of etcd cluster prod was cut off from its peers.
               command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root

@@ -29,7 +29,7 @@ tests:
             exp_annotations:
               summary: 'Member 10.0.0.1:2379 of etcd cluster east is down.'
               description: >-
-                Prometheus cannot scrape 10.0.0.1:2379 in east. Check the quorum before you stop another member.
+                Prometheus cannot scrape 10.0.0.1:2379 in east. Check the quorum before you stop a member.
               resolved: Member 10.0.0.1:2379 of etcd cluster east was down.
               command: etcd-monitor diagnose
               run_on: the host of 10.0.0.1:2379 in east, as root
@@ -39,7 +39,7 @@ tests:
             exp_annotations:
               summary: Member m1 of etcd cluster prod is down.
               description: >-
-                Prometheus cannot scrape m1 in prod. Check the quorum before you stop another member.
+                Prometheus cannot scrape m1 in prod. Check the quorum before you stop a member.
               resolved: Member m1 of etcd cluster prod was down.
               command: etcd-monitor diagnose
               run_on: the host of prod/m1 in prod, as root
@@ -170,7 +170,7 @@ tests:
               summary: Member bb of etcd cluster east is not being scraped.
               description: >-
                 Members of east have a peer with the ID bb that is not a Prometheus target. It is down, was never started, or is
-                running unmonitored. Check the quorum before you stop another member.
+                running unmonitored. Check the quorum before you stop a member.
               resolved: Member bb of etcd cluster east was not being scraped.
               command: etcd-monitor ctl --local member list -w table
               run_on: any etcd host in east, as root
@@ -181,7 +181,7 @@ tests:
               summary: Member bb of etcd cluster prod is not being scraped.
               description: >-
                 Members of prod have a peer with the ID bb that is not a Prometheus target. It is down, was never started, or is
-                running unmonitored. Check the quorum before you stop another member.
+                running unmonitored. Check the quorum before you stop a member.
               resolved: Member bb of etcd cluster prod was not being scraped.
               command: etcd-monitor ctl --local member list -w table
               run_on: any etcd host in prod, as root
