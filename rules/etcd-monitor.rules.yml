@@ -355,7 +355,7 @@ groups:
             "max by (cluster) (etcd_monitor_cluster_failure_tolerance{cluster=%q})" $labels.cluster |
             query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
             {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost
-            its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop another member{{ end }}.
+            its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop a member{{ end }}.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was cut off from its peers.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -629,7 +629,7 @@ groups:
             "max by (cluster) (etcd_monitor_cluster_failure_tolerance{cluster=%q})" $labels.cluster |
             query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
             {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost
-            its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop another member{{ end }}.
+            its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop a member{{ end }}.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was down.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -671,7 +671,7 @@ groups:
             "max by (cluster) (etcd_monitor_cluster_failure_tolerance{cluster=%q})" $labels.cluster |
             query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
             {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost
-            its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop another member{{ end }}.
+            its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop a member{{ end }}.
           resolved: 'The endpoint {{ $labels.endpoint }} of etcd cluster {{ $labels.cluster }} was not responding.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -710,7 +710,7 @@ groups:
             "max by (cluster) (etcd_monitor_cluster_failure_tolerance{cluster=%q})" $labels.cluster |
             query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
             {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost
-            its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop another member{{ end }}.
+            its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop a member{{ end }}.
           resolved: 'etcd cluster {{ $labels.cluster }} had a member that was added but not started.'
           command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' member list -w table
           run_on: the exporter's host, as root
@@ -1311,10 +1311,9 @@ groups:
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
       # Exists if a database that is filling up has less than a quarter of an hour left, and its
-      # file is over half the quota and still growing, or growth that was compacted away has resumed.
-      # In that case the forecast is old, so the data must also be growing fast enough to count as a flood.
+      # file is over half the quota and still growing. Growth into free pages may be a regular batch.
       # The value is at least a minute, because 0 marks a held page.
-      # Tested in rules/tests/exporter_growth_filling.yml.
+      # Tested in rules/tests/exporter_growth_filling.yml and internal/tests/faulttest/batches_test.go.
       - record: etcd_monitor:db_seconds_left
         expr: >-
           clamp_min(round(
@@ -1322,13 +1321,7 @@ groups:
           , 60), 60)
           and on (cluster, member) etcd_monitor:db_filling_seconds
           and on (cluster, member) etcd_monitor:db_file_ratio > 0.5
-          and on (cluster, member) (
-            etcd_monitor:db_file_ratio > etcd_monitor:db_file_ratio offset 3m
-            or (
-              420 * (1 - etcd_monitor:db_data_ratio) / etcd_monitor:db_data_burst_ratio < 40 * 60
-              and last_over_time(etcd_monitor:db_growth_undone[1h]) unless etcd_monitor:db_growth_paused
-            )
-          )
+          and on (cluster, member) etcd_monitor:db_file_ratio > etcd_monitor:db_file_ratio offset 3m
 
       # Databases for which the page must continue. Unlike keep_firing_for, this ends with a repair
       # and does not repeat an old forecast.
@@ -1791,15 +1784,15 @@ groups:
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: latency_high, type: high_latency}
         annotations:
-          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is slow ({{ $labels.op }}).'
+          summary: '{{ with $labels.member }}Member {{ . }} of {{ end }}etcd cluster {{ $labels.cluster }} is slow ({{ $labels.op }}).'
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='latency_high',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='latency_high',member=%q}[2m]))"
             $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-            The 99th percentile latency of {{ $labels.op }} probes through {{ $labels.member }} in {{ $labels.cluster }} is
+            The 99th percentile latency of {{ $labels.op }} probes{{ with $labels.member }} through {{ . }}{{ end }} in {{ $labels.cluster }} is
             {{ $value | printf "%.3g" | humanizeDuration }}{{ range printf
             "etcd_monitor:threshold{cluster=%q,name=\"max_latency_seconds\"}" $labels.cluster | query }}; the limit is
             {{ .Value | humanizeDuration }}{{ end }}.
-          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was slow ({{ $labels.op }}).'
+          resolved: '{{ with $labels.member }}Member {{ . }} of {{ end }}etcd cluster {{ $labels.cluster }} was slow ({{ $labels.op }}).'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md
@@ -3426,21 +3419,25 @@ groups:
           )
           unless on (job, instance) last_over_time(etcd_monitor_build_info[1h])
 
-      # A target that has never been up can be recognised as an exporter only by its job name.
+      # A target that has never been up can be recognised as an exporter only by its job: either
+      # by the name, or by other /probe targets that have responded.
       # EtcdMonitorDown covers exporters and /probe targets that were up before, and the case that there is none at all.
       - alert: EtcdMonitorNeverUp
         expr: >-
-          max by (job, instance) (up{job=~".*etcd-monitor([^a-z].*)?", job!~".*etcd-monitor-(operator|benchmark).*", via!="proxy"}) == 0
+          max by (job, instance) (
+            up{job=~".*etcd-monitor([^a-z].*)?", job!~".*etcd-monitor-(operator|benchmark).*", via!="proxy"}
+            or (up and on (job) etcd_monitor:probe_target)
+          ) == 0
           and on () etcd_monitor_build_info
           unless on (job, instance) (ALERTS{alertname="EtcdMonitorDown"} or etcd_monitor:probe_target)
         for: 15m
         labels: {severity: warning, origin: exporter, kind: monitor_never_up, type: monitoring}
         annotations:
-          summary: 'Prometheus has never reached etcd-monitor {{ $labels.instance }}.'
+          summary: 'Prometheus has never reached the etcd-monitor target {{ $labels.instance }}.'
           description: >-
             Every scrape of {{ $labels.instance }} (job {{ $labels.job }}) is failing, with no record of an
-            earlier success. Clusters that only this exporter monitors could fail without an alert.
-          resolved: 'Prometheus had never reached etcd-monitor {{ $labels.instance }}.'
+            earlier success. Clusters that only this target reports could fail without an alert.
+          resolved: 'Prometheus had never reached the etcd-monitor target {{ $labels.instance }}.'
           command: etcd-monitor check prometheus http://localhost:9090
           run_on: the Prometheus host
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerTargetNeverUp.md

@@ -270,7 +270,7 @@ spec:
               {{ range printf "max(label_replace(etcd_server:failure_tolerance, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerMemberNoLeader\"})" $labels.cluster | query -}}
               {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
               {{- else }}One more failure may cost the cluster its quorum{{ end }}
-              {{- else }}Check the quorum before you stop another member{{ end }}.
+              {{- else }}Check the quorum before you stop a member{{ end }}.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was cut off from its peers.'
             command: etcd-monitor diagnose
             run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
@@ -295,7 +295,7 @@ spec:
               {{ range printf "max(label_replace(etcd_server:failure_tolerance, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerMemberDown\"})" $labels.cluster | query -}}
               {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
               {{- else }}One more failure may cost the cluster its quorum{{ end }}
-              {{- else }}Check the quorum before you stop another member{{ end }}.
+              {{- else }}Check the quorum before you stop a member{{ end }}.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was down.'
             command: etcd-monitor diagnose
             run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
@@ -318,7 +318,7 @@ spec:
               {{ range printf "max(label_replace(etcd_server:failure_tolerance, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerMemberMissing\"})" $labels.cluster | query -}}
               {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
               {{- else }}One more failure may cost the cluster its quorum{{ end }}
-              {{- else }}Check the quorum before you stop another member{{ end }}.
+              {{- else }}Check the quorum before you stop a member{{ end }}.
             resolved: 'Member {{ $labels.server_id }} of etcd cluster {{ $labels.cluster }} was not being scraped.'
             command: etcd-monitor ctl --local member list -w table
             run_on: any etcd host in {{ $labels.cluster }}, as root
@@ -732,12 +732,14 @@ spec:
             ))[5m:1m])
 
         # This counts minutes with a stall, because one stall may delay several syncs. Each such minute
-        # is recorded for five minutes, so the range of 55 minutes covers an hour.
+        # is recorded for five minutes, so the range of 55 minutes covers an hour. `for` is that of the
+        # exporter's alert, which must arrive in time to mute this one.
         - alert: EtcdServerMemberStalling
           expr: >-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               changes(etcd_server:stall_timestamp_seconds[55m]) + 1 >= 3
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+          for: 5m
           labels: {severity: warning, origin: native, kind: member_stalling, type: high_latency}
           annotations:
             summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} keeps stalling.'
@@ -1656,15 +1658,9 @@ spec:
           expr: |-
             # Less than a quarter of an hour is left.
             clamp_min(round(etcd_server:db_filling_seconds < 15 * 60, 60), 60)
-            # The file is over half the quota, and is still growing, or growth that was compacted away has resumed.
+            # The file is over half the quota, and is still growing.
             and etcd_server:db_file_ratio > 0.5
-            and (
-              etcd_server:db_file_ratio > etcd_server:db_file_ratio offset 3m
-              or (
-                420 * (1 - etcd_server:db_data_ratio) / etcd_server:db_data_burst_ratio < 40 * 60
-                and last_over_time(etcd_server:db_growth_undone[1h]) unless etcd_server:db_growth_paused
-              )
-            )
+            and etcd_server:db_file_ratio > etcd_server:db_file_ratio offset 3m
 
         # Databases for which the page must continue.
         # Tested in rules/tests/native_growth_filling.yml.

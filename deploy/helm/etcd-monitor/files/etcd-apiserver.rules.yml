@@ -54,17 +54,17 @@ groups:
         expr: |-
           histogram_quantile(0.99,
             sum by («cluster:», job, operation, le«keep:, LABEL») (label_replace(label_join(
-              rate(etcd_request_duration_seconds_bucket{operation=~"get|create|update|delete"}[5m])
+              rate(etcd_request_duration_seconds_bucket{operation=~"get|create|update|delete|updateGet|deleteGet"}[5m])
             , "was", "", "job"), "job", "", "«cluster:»", ".+"))
           ) or histogram_quantile(0.99,
             sum by («cluster:», job, operation«keep:, LABEL») (label_replace(label_join(
-              rate(etcd_request_duration_seconds{operation=~"get|create|update|delete"}[5m])
+              rate(etcd_request_duration_seconds{operation=~"get|create|update|delete|updateGet|deleteGet"}[5m])
             , "was", "", "job"), "job", "", "«cluster:»", ".+"))
           )
       - record: etcd_apiserver:write_errors:ratio_rate5m
         expr: |-
           sum by («cluster:», job«keep:, LABEL») (label_replace(label_join(
-            rate(etcd_request_errors_total{operation=~"create|update|delete"}[5m])
+            rate(etcd_request_errors_total{operation=~"create|update|delete",reason!="Conflict"}[5m])
             or 0 * rate(etcd_requests_total{operation=~"create|update|delete"}[5m])
           , "was", "", "job"), "job", "", "«cluster:»", ".+")) / (sum by («cluster:», job«keep:, LABEL») (label_replace(label_join(
             rate(etcd_requests_total{operation=~"create|update|delete"}[5m])

@@ -218,7 +218,7 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} is cut off from its peers.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='network_partition',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='network_partition',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }}{{ .Labels.cause }} {{ end -}} {{ $labels.member }} in {{ $labels.«cluster:» }} has no current leader, so its clients cannot write. {{ range printf "max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_failure_tolerance{«cluster:»=%q«keep:,LABEL=%q»})" $labels.«cluster:»«keep: $labels.LABEL» | query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop another member{{ end }}.
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='network_partition',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='network_partition',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }}{{ .Labels.cause }} {{ end -}} {{ $labels.member }} in {{ $labels.«cluster:» }} has no current leader, so its clients cannot write. {{ range printf "max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_failure_tolerance{«cluster:»=%q«keep:,LABEL=%q»})" $labels.«cluster:»«keep: $labels.LABEL» | query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop a member{{ end }}.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was cut off from its peers.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
           run_on: the exporter's host, as root
@@ -425,7 +425,7 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} is down.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='member_down',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='member_down',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }}{{ .Labels.cause }} {{ end -}} {{ $labels.member }} in {{ $labels.«cluster:» }} is not responding to etcd-monitor. {{ range printf "max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_failure_tolerance{«cluster:»=%q«keep:,LABEL=%q»})" $labels.«cluster:»«keep: $labels.LABEL» | query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop another member{{ end }}.
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='member_down',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='member_down',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }}{{ .Labels.cause }} {{ end -}} {{ $labels.member }} in {{ $labels.«cluster:» }} is not responding to etcd-monitor. {{ range printf "max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_failure_tolerance{«cluster:»=%q«keep:,LABEL=%q»})" $labels.«cluster:»«keep: $labels.LABEL» | query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop a member{{ end }}.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was down.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
           run_on: the exporter's host, as root
@@ -450,7 +450,7 @@ groups:
         annotations:
           summary: 'The endpoint {{ $labels.endpoint }} of etcd cluster {{ $labels.«cluster:» }} is not responding.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='endpoint_down'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='endpoint_down'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }}{{ .Labels.cause }} {{ end -}} {{ $labels.endpoint }} has not responded since etcd-monitor was started{{ with printf "group by (reason«keep:, LABEL») (last_over_time(etcd_monitor_member_unreachable{«cluster:»=%q«keep:,LABEL=%q»,endpoint=%q}[3m]) or last_over_time(etcd_monitor_member_unreachable{«cluster:»=%q«keep:,LABEL=%q»,exported_endpoint=%q}[3m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.endpoint $labels.«cluster:»«keep: $labels.LABEL» $labels.endpoint | query | sortByLabel "reason" }} ({{ range $i, $e := . }}{{ if $i }}, {{ end }}{{ .Labels.reason }}{{ end }}){{ end }}. A member of {{ $labels.«cluster:» }} is down or never joined, or the address is out of date. {{ range printf "max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_failure_tolerance{«cluster:»=%q«keep:,LABEL=%q»})" $labels.«cluster:»«keep: $labels.LABEL» | query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop another member{{ end }}.
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='endpoint_down'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='endpoint_down'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }}{{ .Labels.cause }} {{ end -}} {{ $labels.endpoint }} has not responded since etcd-monitor was started{{ with printf "group by (reason«keep:, LABEL») (last_over_time(etcd_monitor_member_unreachable{«cluster:»=%q«keep:,LABEL=%q»,endpoint=%q}[3m]) or last_over_time(etcd_monitor_member_unreachable{«cluster:»=%q«keep:,LABEL=%q»,exported_endpoint=%q}[3m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.endpoint $labels.«cluster:»«keep: $labels.LABEL» $labels.endpoint | query | sortByLabel "reason" }} ({{ range $i, $e := . }}{{ if $i }}, {{ end }}{{ .Labels.reason }}{{ end }}){{ end }}. A member of {{ $labels.«cluster:» }} is down or never joined, or the address is out of date. {{ range printf "max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_failure_tolerance{«cluster:»=%q«keep:,LABEL=%q»})" $labels.«cluster:»«keep: $labels.LABEL» | query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop a member{{ end }}.
           resolved: 'The endpoint {{ $labels.endpoint }} of etcd cluster {{ $labels.«cluster:» }} was not responding.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
           run_on: the exporter's host, as root
@@ -479,7 +479,7 @@ groups:
         annotations:
           summary: 'etcd cluster {{ $labels.«cluster:» }} has a member that was added but never started.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='member_unstarted'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='member_unstarted'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }}{{ .Labels.cause }} {{ end -}} Members of {{ $labels.«cluster:» }} that have never started: {{ $value | humanize }}. If they are voting members, they raise the quorum size. {{ range printf "max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_failure_tolerance{«cluster:»=%q«keep:,LABEL=%q»})" $labels.«cluster:»«keep: $labels.LABEL» | query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop another member{{ end }}.
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='member_unstarted'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='member_unstarted'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }}{{ .Labels.cause }} {{ end -}} Members of {{ $labels.«cluster:» }} that have never started: {{ $value | humanize }}. If they are voting members, they raise the quorum size. {{ range printf "max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_failure_tolerance{«cluster:»=%q«keep:,LABEL=%q»})" $labels.«cluster:»«keep: $labels.LABEL» | query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop a member{{ end }}.
           resolved: 'etcd cluster {{ $labels.«cluster:» }} had a member that was added but not started.'
           command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}' member list -w table
           run_on: the exporter's host, as root
@@ -944,13 +944,7 @@ groups:
         expr: |-
           clamp_min(round(
             min by («cluster:», member«keep:, LABEL») (etcd_monitor_member_db_seconds_to_quota or etcd_monitor:db_filling_seconds) < 15 * 60
-          , 60), 60) and on («cluster:», member«keep:, LABEL») etcd_monitor:db_filling_seconds and on («cluster:», member«keep:, LABEL») etcd_monitor:db_file_ratio > 0.5 and on («cluster:», member«keep:, LABEL») (
-            etcd_monitor:db_file_ratio > etcd_monitor:db_file_ratio offset 3m
-            or (
-              420 * (1 - etcd_monitor:db_data_ratio) / etcd_monitor:db_data_burst_ratio < 40 * 60
-              and last_over_time(etcd_monitor:db_growth_undone[1h]) unless etcd_monitor:db_growth_paused
-            )
-          )
+          , 60), 60) and on («cluster:», member«keep:, LABEL») etcd_monitor:db_filling_seconds and on («cluster:», member«keep:, LABEL») etcd_monitor:db_file_ratio > 0.5 and on («cluster:», member«keep:, LABEL») etcd_monitor:db_file_ratio > etcd_monitor:db_file_ratio offset 3m
       - record: etcd_monitor:db_endangered
         expr: |-
           # The file is nearly full.
@@ -1338,10 +1332,10 @@ groups:
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: latency_high, type: high_latency}
         annotations:
-          summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} is slow ({{ $labels.op }}).'
+          summary: '{{ with $labels.member }}Member {{ . }} of {{ end }}etcd cluster {{ $labels.«cluster:» }} is slow ({{ $labels.op }}).'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='latency_high',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='latency_high',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }}{{ .Labels.cause }} {{ end -}} The 99th percentile latency of {{ $labels.op }} probes through {{ $labels.member }} in {{ $labels.«cluster:» }} is {{ $value | printf "%.3g" | humanizeDuration }}{{ range printf "etcd_monitor:threshold{«cluster:»=%q«keep:,LABEL=%q»,name=\"max_latency_seconds\"}" $labels.«cluster:»«keep: $labels.LABEL» | query }}; the limit is {{ .Value | humanizeDuration }}{{ end }}.
-          resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was slow ({{ $labels.op }}).'
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='latency_high',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='latency_high',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }}{{ .Labels.cause }} {{ end -}} The 99th percentile latency of {{ $labels.op }} probes{{ with $labels.member }} through {{ . }}{{ end }} in {{ $labels.«cluster:» }} is {{ $value | printf "%.3g" | humanizeDuration }}{{ range printf "etcd_monitor:threshold{«cluster:»=%q«keep:,LABEL=%q»,name=\"max_latency_seconds\"}" $labels.«cluster:»«keep: $labels.LABEL» | query }}; the limit is {{ .Value | humanizeDuration }}{{ end }}.
+          resolved: '{{ with $labels.member }}Member {{ . }} of {{ end }}etcd cluster {{ $labels.«cluster:» }} was slow ({{ $labels.op }}).'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md
@@ -2623,14 +2617,17 @@ groups:
           unless on (job, instance) last_over_time(etcd_monitor_build_info[1h])
       - alert: EtcdMonitorNeverUp
         expr: |-
-          max by (job, instance«keep:, LABEL») (up{job=~".*etcd-monitor([^a-z].*)?", job!~".*etcd-monitor-(operator|benchmark).*", via!="proxy"}) == 0 and on () etcd_monitor_build_info unless on (job, instance) (ALERTS{alertname="EtcdMonitorDown"} or etcd_monitor:probe_target)
+          max by (job, instance«keep:, LABEL») (
+            up{job=~".*etcd-monitor([^a-z].*)?", job!~".*etcd-monitor-(operator|benchmark).*", via!="proxy"}
+            or (up and on (job) etcd_monitor:probe_target)
+          ) == 0 and on () etcd_monitor_build_info unless on (job, instance) (ALERTS{alertname="EtcdMonitorDown"} or etcd_monitor:probe_target)
         for: 15m
         labels: {severity: warning, origin: exporter, kind: monitor_never_up, type: monitoring}
         annotations:
-          summary: 'Prometheus has never reached etcd-monitor {{ $labels.instance }}.'
+          summary: 'Prometheus has never reached the etcd-monitor target {{ $labels.instance }}.'
           description: >-
-            Every scrape of {{ $labels.instance }} (job {{ $labels.job }}) is failing, with no record of an earlier success. Clusters that only this exporter monitors could fail without an alert.
-          resolved: 'Prometheus had never reached etcd-monitor {{ $labels.instance }}.'
+            Every scrape of {{ $labels.instance }} (job {{ $labels.job }}) is failing, with no record of an earlier success. Clusters that only this target reports could fail without an alert.
+          resolved: 'Prometheus had never reached the etcd-monitor target {{ $labels.instance }}.'
           command: etcd-monitor check prometheus http://localhost:9090
           run_on: the Prometheus host
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerTargetNeverUp.md

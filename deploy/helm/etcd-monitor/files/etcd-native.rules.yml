@@ -157,7 +157,7 @@ groups:
         annotations:
           summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} sees no leader.'
           description: >-
-            Other members of {{ $labels.«cluster:» }} have a leader, but {{ or $labels.member $labels.pod $labels.instance }} does not: it is stalled, or cut off from its peers. Clients connected to it cannot write. {{ range printf "max(label_replace(etcd_server:failure_tolerance, \"«cluster:»\", \"$1\", \"job\", \"(.+)\") and on («cluster:», via«keep:, LABEL») ALERTS{«cluster:»=%q«keep:,LABEL=%q»,alertname=\"EtcdServerMemberNoLeader\"})" $labels.«cluster:»«keep: $labels.LABEL» | query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure {{- else }}One more failure may cost the cluster its quorum{{ end }} {{- else }}Check the quorum before you stop another member{{ end }}.
+            Other members of {{ $labels.«cluster:» }} have a leader, but {{ or $labels.member $labels.pod $labels.instance }} does not: it is stalled, or cut off from its peers. Clients connected to it cannot write. {{ range printf "max(label_replace(etcd_server:failure_tolerance, \"«cluster:»\", \"$1\", \"job\", \"(.+)\") and on («cluster:», via«keep:, LABEL») ALERTS{«cluster:»=%q«keep:,LABEL=%q»,alertname=\"EtcdServerMemberNoLeader\"})" $labels.«cluster:»«keep: $labels.LABEL» | query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure {{- else }}One more failure may cost the cluster its quorum{{ end }} {{- else }}Check the quorum before you stop a member{{ end }}.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was cut off from its peers.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
@@ -176,7 +176,7 @@ groups:
         annotations:
           summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} is down.'
           description: >-
-            Prometheus cannot scrape {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }}. {{ range printf "max(label_replace(etcd_server:failure_tolerance, \"«cluster:»\", \"$1\", \"job\", \"(.+)\") and on («cluster:», via«keep:, LABEL») ALERTS{«cluster:»=%q«keep:,LABEL=%q»,alertname=\"EtcdServerMemberDown\"})" $labels.«cluster:»«keep: $labels.LABEL» | query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure {{- else }}One more failure may cost the cluster its quorum{{ end }} {{- else }}Check the quorum before you stop another member{{ end }}.
+            Prometheus cannot scrape {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }}. {{ range printf "max(label_replace(etcd_server:failure_tolerance, \"«cluster:»\", \"$1\", \"job\", \"(.+)\") and on («cluster:», via«keep:, LABEL») ALERTS{«cluster:»=%q«keep:,LABEL=%q»,alertname=\"EtcdServerMemberDown\"})" $labels.«cluster:»«keep: $labels.LABEL» | query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure {{- else }}One more failure may cost the cluster its quorum{{ end }} {{- else }}Check the quorum before you stop a member{{ end }}.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was down.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
@@ -193,7 +193,7 @@ groups:
         annotations:
           summary: 'Member {{ $labels.server_id }} of etcd cluster {{ $labels.«cluster:» }} is not being scraped.'
           description: >-
-            Members of {{ $labels.«cluster:» }} have a peer with the ID {{ $labels.server_id }} that is not a Prometheus target. It is down, was never started, or is running unmonitored. {{ range printf "max(label_replace(etcd_server:failure_tolerance, \"«cluster:»\", \"$1\", \"job\", \"(.+)\") and on («cluster:», via«keep:, LABEL») ALERTS{«cluster:»=%q«keep:,LABEL=%q»,alertname=\"EtcdServerMemberMissing\"})" $labels.«cluster:»«keep: $labels.LABEL» | query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure {{- else }}One more failure may cost the cluster its quorum{{ end }} {{- else }}Check the quorum before you stop another member{{ end }}.
+            Members of {{ $labels.«cluster:» }} have a peer with the ID {{ $labels.server_id }} that is not a Prometheus target. It is down, was never started, or is running unmonitored. {{ range printf "max(label_replace(etcd_server:failure_tolerance, \"«cluster:»\", \"$1\", \"job\", \"(.+)\") and on («cluster:», via«keep:, LABEL») ALERTS{«cluster:»=%q«keep:,LABEL=%q»,alertname=\"EtcdServerMemberMissing\"})" $labels.«cluster:»«keep: $labels.LABEL» | query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure {{- else }}One more failure may cost the cluster its quorum{{ end }} {{- else }}Check the quorum before you stop a member{{ end }}.
           resolved: 'Member {{ $labels.server_id }} of etcd cluster {{ $labels.«cluster:» }} was not being scraped.'
           command: etcd-monitor ctl --local member list -w table
           run_on: any etcd host in {{ $labels.«cluster:» }}, as root
@@ -531,6 +531,7 @@ groups:
           max by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
             changes(etcd_server:stall_timestamp_seconds[55m]) + 1 >= 3
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
+        for: 5m
         labels: {severity: warning, origin: native, kind: member_stalling, type: high_latency}
         annotations:
           summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} keeps stalling.'
@@ -1267,15 +1268,9 @@ groups:
         expr: |-
           # Less than a quarter of an hour is left.
           clamp_min(round(etcd_server:db_filling_seconds < 15 * 60, 60), 60)
-          # The file is over half the quota, and is still growing, or growth that was compacted away has resumed.
+          # The file is over half the quota, and is still growing.
           and etcd_server:db_file_ratio > 0.5
-          and (
-            etcd_server:db_file_ratio > etcd_server:db_file_ratio offset 3m
-            or (
-              420 * (1 - etcd_server:db_data_ratio) / etcd_server:db_data_burst_ratio < 40 * 60
-              and last_over_time(etcd_server:db_growth_undone[1h]) unless etcd_server:db_growth_paused
-            )
-          )
+          and etcd_server:db_file_ratio > etcd_server:db_file_ratio offset 3m
       - record: etcd_server:db_endangered
         expr: |-
           # The file is nearly full.
