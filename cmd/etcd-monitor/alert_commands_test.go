@@ -11,6 +11,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
@@ -18,7 +19,13 @@ import (
 )
 
 // alertCommands returns the commands that the alerts of a rule file have for a cluster.
-func alertCommands(t *testing.T, ruleFile, cluster string) (commands []string) {
+func alertCommands(t *testing.T, ruleFile, cluster string) []string {
+	t.Helper()
+	return expandCommands(t, ruleFile, map[string]string{"cluster": cluster, "alarm": "NOSPACE"})
+}
+
+// expandCommands returns the commands that the alerts of a rule file have with the given labels.
+func expandCommands(t *testing.T, ruleFile string, labels map[string]string) (commands []string) {
 	t.Helper()
 	var file struct {
 		Groups []struct {
@@ -32,10 +39,10 @@ func alertCommands(t *testing.T, ruleFile, cluster string) (commands []string) {
 	}}
 	for _, group := range file.Groups {
 		for _, r := range group.Rules {
-			parsed, err := template.New("").Funcs(functions).Parse("{{ $labels := . }}" + r.Annotations["command"])
+			parsed, err := template.New("").Option("missingkey=zero").Funcs(functions).Parse("{{ $labels := . }}" + r.Annotations["command"])
 			etcdtest.OK(t, err)
 			var line strings.Builder
-			etcdtest.OK(t, parsed.Execute(&line, map[string]string{"cluster": cluster, "alarm": "NOSPACE"}))
+			etcdtest.OK(t, parsed.Execute(&line, labels))
 			if line.Len() > 0 {
 				commands = append(commands, line.String())
 			}
@@ -151,4 +158,77 @@ func TestCommandsOfAlertsReachOnlyTheirCluster(t *testing.T) {
 	refused("on the host of another exporter")
 	etcdtest.OK(t, os.Remove(file))
 	refused("on a host without a configuration")
+}
+
+// nativeRules returns the output of "render rules native" for a configuration.
+func nativeRules(t *testing.T, configuration string) string {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "monitor.yml")
+	etcdtest.OK(t, os.WriteFile(file, []byte(configuration), 0o600))
+	code, rendered, stderr := runCommand(t, "render", "rules", "native", "--config.file="+file)
+	if code != 0 {
+		t.Fatal(stderr)
+	}
+	return rendered
+}
+
+func TestNativeCommandsFollowPlatform(t *testing.T) {
+	const explain = " | etcd-monitor explain"
+	journal := func(unit string) string { return "journalctl -u " + unit + " --since=-2h" + explain }
+	readsLog := map[string]string{
+		"systemd": journal("etcd"), "debian": journal("etcd"), "kubespray": journal("etcd"),
+		"k3s": journal("k3s"), "k0s": journal("k0scontroller"), "microk8s": journal("snap.microk8s.daemon-etcd"),
+
+		"kubeadm":    "etcd-monitor explain /var/log/pods/kube-system_etcd-*/etcd/*.log",
+		"rke2":       "etcd-monitor explain /var/log/pods/kube-system_etcd-*/etcd/*.log",
+		"static-pod": "etcd-monitor explain /var/log/pods/*/etcd/*.log",
+		"openshift":  "etcd-monitor explain /var/log/pods/openshift-etcd_etcd-*/etcd/*.log",
+		"kops":       "etcd-monitor explain /var/log/etcd.log",
+		"rke1":       "docker logs etcd 2>&1" + explain,
+		"compose":    "docker compose logs" + explain,
+		"pod":        "kubectl logs etcd-0id -c etcd" + explain,
+		"talos":      "talosctl -n fd00::1 logs etcd" + explain,
+	}
+
+	// One configuration has a cluster on each platform, and another label for their names.
+	fleet := "prometheus: {cluster_label: etcd}\nclusters:\n- {name: other, endpoints: ['127.0.0.1:1']}\n"
+	for _, name := range platform.Names() {
+		fleet += "- {name: " + name + ", platform: " + name + ", endpoints: ['" + name + ".invalid:1']}\n"
+	}
+	together, bundled := nativeRules(t, fleet), nativeRules(t, "{}")
+
+	for _, name := range platform.Names() {
+		labels := map[string]string{"etcd": name, "instance": "[fd00::1]:2381", "pod": "etcd-0$(id)"}
+		alone := nativeRules(t, "etcd: {platform: "+name+"}")
+		commands := expandCommands(t, alone, labels)
+		if !slices.Contains(commands, readsLog[name]) {
+			t.Errorf("%s: no command is %q: %q", name, readsLog[name], commands)
+		}
+		if !slices.Equal(expandCommands(t, together, labels), commands) {
+			t.Errorf("%s has other commands as one of several platforms", name)
+		}
+
+		hasUnit := readsLog[name] == journal("etcd")
+		if hasUnit != (alone == bundled) || hasUnit != strings.Contains(strings.Join(commands, "\n"), "journalctl -u etcd ") {
+			t.Errorf("%s has a unit named etcd: %t, but its commands are %q", name, hasUnit, commands)
+		}
+	}
+
+	if other := map[string]string{"etcd": "other"}; !slices.Equal(expandCommands(t, together, other), expandCommands(t, bundled, other)) {
+		t.Error("a cluster without a platform has lost the bundled commands")
+	}
+}
+
+func TestNativeCommandsNeedNoShellOnTalos(t *testing.T) {
+	rendered := nativeRules(t, "etcd: {platform: talos}")
+	if strings.Contains(rendered, ", as root") {
+		t.Error("a command runs on a node")
+	}
+
+	fromAfar := regexp.MustCompile(`^(talosctl (etcd|logs) |etcd-monitor check prometheus )`)
+	for _, line := range alertCommands(t, rendered, "prod") {
+		if !fromAfar.MatchString(line) {
+			t.Errorf("without a member, the command is %s", line)
+		}
+	}
 }

@@ -58,6 +58,7 @@ func (f ruleFlags) options(c *config.File, path string) (rules.Options, error) {
 		NoHelpers: !c.HelperAlerts(), Watchdog: c.WatchdogHasReceiver(), ExporterURL: exporter.String(),
 	}
 	o = rulefile.WithCustomRules(o, c.CustomRules())
+	o = rulefile.WithPlatforms(o, c.Clusters())
 	if u := c.ExternalURL(); u != nil {
 		o.StatusPage = u.String()
 	}

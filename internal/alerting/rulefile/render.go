@@ -41,6 +41,7 @@ type Options struct {
 	Watchdog bool
 
 	customRules []config.CustomRule
+	platforms   clustersByPlatform
 }
 
 // Render returns a rule file for Prometheus.
@@ -65,6 +66,9 @@ func Render(files fs.FS, name string, o Options) ([]byte, error) {
 	text, err = o.Links.replace(text)
 	if err == nil && len(o.Quotas) > 0 {
 		text, err = o.Quotas.Apply(text)
+	}
+	if err == nil && name == Native && o.platforms.needOwnCommands() {
+		text, err = o.platforms.apply(text, o.Site.Label())
 	}
 	if err != nil || len(o.customRules) == 0 {
 		return text, err

@@ -40,3 +40,37 @@
 {{- $_ := set .annotations "command" $command }}
 {{- $_ = set .annotations "run_on" $place }}
 {{- end }}
+
+{{/* Returns the quoted names of the clusters by platform, as JSON. Each preset for a control plane is named after its platform. */}}
+{{- define "etcd-monitor.platforms" -}}
+{{- $names := dict }}
+{{- if include "etcd-monitor.place" . | fromYaml }}
+{{- $_ := set $names (include "etcd-monitor.preset" .) "" }}
+{{- else }}
+{{- range .Values.config.clusters | default (list (.Values.config.etcd | default dict)) }}
+{{- $platform := .platform | default "" }}
+{{- $_ := set $names $platform (printf "%s %q" (get $names $platform) (toString .name)) }}
+{{- end }}
+{{- end }}
+{{- toJson $names }}
+{{- end }}
+
+{{/* Adapts the commands of the native alerts in .groups to the members' platforms, as internal/alerting/rulefile/platforms.go does. */}}
+{{- define "etcd-monitor.commandsOnPlatforms" -}}
+{{- $substitutes := .root.Files.Get "files/commands.yaml" | fromYaml }}
+{{- $platforms := include "etcd-monitor.platforms" .root | fromJson }}
+{{- $label := (include "etcd-monitor.site" .root | fromYaml).cluster }}
+{{- range .groups }}{{ range .rules }}{{ with $annotations := .annotations }}
+{{- $bundled := .command | default "" }}
+{{- $host := .run_on | default "" | trimSuffix ", as root" }}
+{{- range $platform, $names := $platforms }}{{ with dig $platform $bundled nil $substitutes }}
+{{- range $key, $text := dict "command" .command "run_on" (printf .run_on $host) }}
+{{- $other := get $annotations $key }}
+{{- if and (gt (len $platforms) 1) (ne $text $other) }}
+{{- $text = printf "{{ if eq $labels.%s%s }}%s{{ else }}%s{{ end }}" $label $names $text $other }}
+{{- end }}
+{{- $_ := set $annotations $key $text }}
+{{- end }}
+{{- end }}{{ end }}
+{{- end }}{{ end }}{{ end }}
+{{- end }}

@@ -118,6 +118,7 @@ compares the two.
 
 {{- $page := dig "api" "external_url" "" $values.config | trimSuffix "/" }}
 {{- include "etcd-monitor.commandsInPods" (dict "root" .root "groups" $rules.groups) }}
+{{- if eq .file "files/etcd-native.rules.yml" }}{{ include "etcd-monitor.commandsOnPlatforms" (dict "root" .root "groups" $rules.groups) }}{{ end }}
 {{- range $rules.groups }}{{ range .rules }}{{ if .alert }}
 {{- $_ := merge .labels $labels }}
 {{- if $page }}{{ $_ := set .annotations "status_url" (print $page .annotations.status_url) }}
