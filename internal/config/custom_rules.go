@@ -66,7 +66,7 @@ func DemotesSibling(a Alerts) bool {
 	return slices.ContainsFunc(a.customRules, func(r CustomRule) bool { return r.Alert.HasSibling && r.ChangesSeverity() })
 }
 
-// CheckRuleTemplates returns an error if Prometheus would refuse a label or annotation of the custom rules.
+// CheckRuleTemplates returns an error if Prometheus could not expand a label or annotation of the custom rules.
 // [Load] only warns about those.
 func (f *File) CheckRuleTemplates() error {
 	broken := slices.DeleteFunc(f.Unusable(), func(p Problem) bool { return !strings.HasPrefix(p.Key, customRulesKey+".") })

@@ -81,6 +81,7 @@ func TestBrokenRuleTemplateDoesNotPreventLoading(t *testing.T) {
 	for entry, want := range map[string]string{
 		"EtcdMemberDown: {labels: {a: '{{ if }}'}}":          "not a valid template",
 		"EtcdMemberDown: {annotations: {a: '{{ nope 1 }}'}}": `function "nope" not defined`,
+		"EtcdMemberDown: {labels: {a: '{{ .Status }}'}}":     "can't evaluate field Status",
 	} {
 		f, warnings, err := loadCustomRules(entry)
 		if err != nil || !strings.Contains(joined(warnings), want) {

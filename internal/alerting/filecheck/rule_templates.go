@@ -11,10 +11,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 )
 
-// templatePreamble defines the variables that Prometheus provides in alert templates, such as $labels.
-const templatePreamble = `{{$labels := .Labels}}{{$externalLabels := .ExternalLabels}}` +
-	`{{$externalURL := .ExternalURL}}{{$value := .Value}}`
-
 // templateData is the data passed to a rule's template. The stub for Prometheus's query function uses the
 // same type for its results.
 type templateData struct {
@@ -33,16 +29,16 @@ func (c *ruleChecker) prepareTemplates(ctx context.Context) (err error) {
 		return args[len(args)-1]
 	}
 
-	c.stubFuncs = template.FuncMap{}
-	for _, name := range promql.TemplateFunctions {
-		c.stubFuncs[name] = last
+	stubs := template.FuncMap{}
+	for name := range promql.TemplateFunctions() {
+		stubs[name] = last
 		if same, ok := alertmanager.DefaultFuncs[name]; ok {
-			c.stubFuncs[name] = same
+			stubs[name] = same
 		}
 	}
-	c.stubFuncs["query"] = func(string) []templateData { return []templateData{{}} }
+	stubs["query"] = func(string) []templateData { return []templateData{{}} }
 
-	c.sandbox, err = newSandbox(ctx, c.stubFuncs, nil)
+	c.sandbox, err = newSandbox(ctx, stubs, nil)
 	return err
 }
 
@@ -56,9 +52,14 @@ func (c *ruleChecker) checkTemplate(n *yaml.Node, path string) bool {
 		return true
 	}
 
-	if _, err := template.New("").Funcs(c.stubFuncs).Parse(templatePreamble + n.Value); err != nil {
-		c.addProblem(n, path, "%s", strings.TrimPrefix(err.Error(), "template: "))
+	data := templateData{Labels: map[string]string{"cluster": "prod"}, Value: 1}
+	if !c.runInSandbox(n, path, promql.TemplateVariables+n.Value, data) {
 		return false
 	}
-	return c.runInSandbox(n, path, templatePreamble+n.Value, templateData{Labels: map[string]string{"cluster": "prod"}, Value: 1})
+
+	if err := promql.CheckTemplate(n.Value); err != nil {
+		c.addProblem(n, path, "%s", err)
+		return false
+	}
+	return true
 }

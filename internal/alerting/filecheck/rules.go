@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"text/template"
 
 	"github.com/prometheus/common/model"
 	"go.yaml.in/yaml/v4"
@@ -115,7 +114,6 @@ func (c *ruleChecker) checkKind(n *yaml.Node, path string, kind yaml.Kind, what 
 type ruleChecker struct {
 	checker
 	metricExists func(string) bool
-	stubFuncs    template.FuncMap
 	sets         []ruleSet
 	recorded     map[string]bool // names recorded by rules in this file
 	isBundled    bool            // the file is a copy of bundled rules, perhaps edited

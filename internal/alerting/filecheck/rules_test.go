@@ -62,6 +62,7 @@ func TestCheckRules(t *testing.T) {
 		{"| humanize }}", "| humanise }}", `function "humanise" not defined`},
 		{"{{ $value | humanize }}", "{{ $valeu }}", `undefined variable "$valeu"`},
 		{"{{ end }}", "", "unexpected EOF"},
+		{"{{ $value | humanize }}", "{{ if $labels.a }}{{ .CommonLabels.a }}{{ end }}", "can't evaluate field CommonLabels"},
 		{"runbook_url: https://example.com/mine", "runbook: https://example.com/mine", "runbook_url: is missing"},
 		{"https://example.com/mine", "runbooks/mine.md", "is not a URL"},
 		{"expr: max by (cluster) (etcd_monitor_cluster_up)", "expr: ''", "expr: is missing"},

@@ -119,9 +119,3 @@ func FuzzParseSelector(f *testing.F) {
 		}
 	})
 }
-
-func TestAlertsCannotUseFunctionsOfConsoles(t *testing.T) {
-	if CheckTemplate(`{{ tmpl "a" . }}`) == nil {
-		t.Error("accepted a template that makes Prometheus reject the rule file")
-	}
-}

@@ -9,9 +9,6 @@ import (
 	"text/template/parse"
 )
 
-// ruleVariables declares the variables that Prometheus predefines for annotation templates.
-const ruleVariables = "{{ $labels := 0 }}{{ $externalLabels := 0 }}{{ $externalURL := 0 }}{{ $value := 0 }}"
-
 // TemplateForm converts an annotation or Alertmanager template, including its embedded queries, to a form for
 // [Site.Fill].
 func TemplateForm(text string) (string, error) {
@@ -19,7 +16,7 @@ func TemplateForm(text string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return strings.TrimPrefix(f.apply(f.text), ruleVariables), nil
+	return strings.TrimPrefix(f.apply(f.text), TemplateVariables), nil
 }
 
 // TemplateQueries returns the queries that an annotation runs.
@@ -40,7 +37,7 @@ type templateForm struct {
 }
 
 func readTemplate(text string) (*templateForm, error) {
-	f := &templateForm{text: ruleVariables + text}
+	f := &templateForm{text: TemplateVariables + text}
 	top, trees := parse.New("template"), map[string]*parse.Tree{}
 	top.Mode = parse.SkipFuncCheck
 	if _, err := top.Parse(f.text, "", "", trees); err != nil {

@@ -1,0 +1,148 @@
+package promql
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"text/template"
+	"time"
+
+	"github.com/prometheus/common/helpers/templates"
+	"github.com/prometheus/common/model"
+	"github.com/prometheus/prometheus/promql/parser"
+)
+
+// unknown stands for any text that is not written in the template itself. So does "", the value of most labels.
+const unknown = "1"
+
+func isKnown(text string) bool { return text != "" && text != unknown }
+
+func unknownLabels() map[string]string { return map[string]string{unknown: unknown} }
+
+// errCannotTell ends a check without a verdict.
+var errCannotTell = errors.New("the template is too complex to check")
+
+// sample is an element of a query's result.
+type sample struct {
+	Labels map[string]string
+	Value  any
+}
+
+// TemplateFunctions returns stand-ins for the functions that Prometheus adds to Go's built-in ones, in its
+// template/template.go. They have the same signatures and refuse the same constants, but do not compute anything.
+// The package itself is not imported, because it would bring the query engine with it.
+func TemplateFunctions() template.FuncMap {
+	text := func(string) string { return unknown }
+	number := func(v any) (string, error) { return unknown, checkNumber(v) }
+
+	return template.FuncMap{
+		"query":       query,
+		"first":       func([]*sample) *sample { return unknownSample() },
+		"sortByLabel": func(_ string, result []*sample) []*sample { return result },
+		"label":       func(string, *sample) string { return unknown },
+		"value":       func(*sample) any { return 1.0 },
+		"strvalue":    func(*sample) string { return unknown },
+
+		"humanize": number, "humanize1024": number, "humanizeDuration": number, "humanizePercentage": number, "humanizeTimestamp": number,
+
+		"toTime":        func(v any) (*time.Time, error) { return new(time.Time), checkNumber(v) },
+		"toDuration":    func(v any) (*time.Duration, error) { return new(time.Second), checkNumber(v) },
+		"parseDuration": parseDuration,
+		"now":           func() float64 { return 1 },
+
+		"title": text, "toUpper": text, "toLower": text, "stripPort": text, "stripDomain": text,
+		"graphLink": text, "tableLink": text, "urlQueryEscape": text, "safeHtml": text,
+
+		"match":        func(pattern, _ string) (bool, error) { return regexp.MatchString(pattern, "") },
+		"reReplaceAll": replaceAll,
+		"args":         args,
+		"externalURL":  func() string { return unknown },
+		"pathPrefix":   func() string { return unknown },
+	}
+}
+
+// standIns also replaces those of Go's functions that could fail for made-up data, skip an argument or build a
+// large text.
+func standIns() template.FuncMap {
+	all := TemplateFunctions()
+	for _, name := range []string{"print", "println", "html", "js", "urlquery"} {
+		all[name] = func(...any) string { return unknown }
+	}
+	all["printf"] = func(string, ...any) string { return unknown }
+
+	all["or"] = func(first any, _ ...any) any { return first }
+	all["and"] = func(first any, rest ...any) any { return append([]any{first}, rest...)[len(rest)] }
+	all["index"], all["slice"] = index, slice
+	return all
+}
+
+func unknownSample() *sample { return &sample{Labels: unknownLabels(), Value: 1.0} }
+
+func query(text string) (result []*sample, err error) {
+	if isKnown(text) {
+		_, err = parser.NewParser(parser.Options{EnableExperimentalFunctions: true}).ParseExpr(text)
+	}
+	return []*sample{unknownSample()}, err
+}
+
+func checkNumber(v any) error {
+	if v == "" {
+		return nil
+	}
+	_, err := templates.ConvertToFloat(v)
+	return err
+}
+
+func parseDuration(text string) (seconds float64, err error) {
+	if isKnown(text) {
+		_, err = model.ParseDurationAllowNegative(text)
+	}
+	return 1, err
+}
+
+func replaceAll(pattern, _, _ string) (string, error) {
+	_, err := regexp.Compile(pattern)
+	return unknown, err
+}
+
+func args(values ...any) (map[string]any, error) {
+	all := map[string]any{}
+	for i, v := range values {
+		if _, nested := v.(map[string]any); nested { // Each level could double the time that it takes to print it.
+			return nil, errCannotTell
+		}
+		all[fmt.Sprint("arg", i)] = v
+	}
+	return all, nil
+}
+
+func index(v any, keys ...any) (any, error) {
+	for _, key := range keys {
+		name, byName := key.(string)
+		_, byPosition := key.(int)
+
+		fits := false
+		switch collection := v.(type) {
+		case map[string]any:
+			v, fits = collection[name], byName
+		case map[string]string:
+			v, fits = unknown, byName
+		case []*sample:
+			v, fits = unknownSample(), byPosition
+		case string:
+			v, fits = byte(1), byPosition
+		}
+		if !fits {
+			return nil, fmt.Errorf("cannot index this value with %#v", key)
+		}
+	}
+	return v, nil
+}
+
+func slice(v any, _ ...int) (any, error) {
+	switch v.(type) {
+	case string, []*sample:
+		return filled(v), nil
+	}
+	return nil, fmt.Errorf("cannot slice a value of type %T", v)
+}
