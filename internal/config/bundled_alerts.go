@@ -3,6 +3,7 @@ package config
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -26,6 +27,8 @@ type BundledAlert struct {
 	// Covers has the keys of the alerts that this one can mute or hold back. CoversAsPage has those for which it
 	// must be critical.
 	Covers, CoversAsPage []string
+	// CoversWhilePending has those that it holds back even before it fires.
+	CoversWhilePending []string
 }
 
 // Key returns the shortest key of prometheus.custom_rules that selects the alert.
@@ -38,6 +41,12 @@ func (a BundledAlert) Keys() []string {
 		return []string{qualified}
 	}
 	return []string{a.Name, qualified}
+}
+
+// isTwinOf reports whether one alert is the exporter's and the other the native rules' for the same fault.
+func (a BundledAlert) isTwinOf(b BundledAlert) bool {
+	fault := func(name string) string { return strings.Replace(name, "EtcdServer", "Etcd", 1) }
+	return a.Set != b.Set && a.Severity == b.Severity && fault(a.Name) == fault(b.Name)
 }
 
 const (

@@ -77,6 +77,41 @@ func TestCustomRuleNotesNameUncoveredAlerts(t *testing.T) {
 	}
 }
 
+func TestCustomRuleNotesNameOnlyAlertsThatCanComeFirst(t *testing.T) {
+	const commits = "EtcdBackendCommitSlow: {for: 15m}"
+	for _, c := range []struct {
+		entries []string
+		want    string
+	}{
+		{entries: []string{commits}, want: "EtcdServerBackendCommitSlow"},
+		{entries: []string{commits, "EtcdServerBackendCommitSlow: {for: 14m}"}, want: "EtcdServerBackendCommitSlow"},
+		{entries: []string{commits, "EtcdServerBackendCommitSlow: {for: 15m}"}},
+		{entries: []string{commits, "EtcdServerBackendCommitSlow: {severity: critical}"}},
+		{entries: []string{"EtcdBackendCommitSlow: {enabled: false}", "EtcdServerBackendCommitSlow: {for: 1h}"}, want: "EtcdServerBackendCommitSlow"},
+		{entries: []string{"EtcdMemberDown: {for: 4m}"}, want: "EtcdServerMemberDown"},
+		{entries: []string{"EtcdNoFaultTolerance: {for: 1h}"}},
+		{entries: []string{"EtcdServerDatabaseFillingUp/critical: {enabled: false}"},
+			want: "EtcdServerDatabaseFillingUp/warning, EtcdServerDatabaseFragmented, EtcdServerDatabaseNearQuota/warning"},
+		{entries: []string{"EtcdDatabaseNearQuota/critical: {for: 6m, severity: warning}"}, want: "EtcdDatabaseNearQuota/warning"},
+
+		// This is the manual's example. A member is missing if its target disappears while it reboots.
+		{
+			entries: []string{"EtcdMemberDown: {for: 15m}", "EtcdNoFaultTolerance: {for: 15m}", "EtcdServerMemberDown: {for: 15m}"},
+			want:    "EtcdServerMemberMissing",
+		},
+	} {
+		f, _, err := loadCustomRules(c.entries...)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		notes := strings.Join(CustomRuleNotes(f, "exporter", "native"), "\n")
+		if _, names, _ := strings.Cut(notes, "instead: "); names != c.want {
+			t.Errorf("%s: %q, want %q", c.entries, notes, c.want)
+		}
+	}
+}
+
 func TestBrokenRuleTemplateDoesNotPreventLoading(t *testing.T) {
 	for entry, want := range map[string]string{
 		"EtcdMemberDown: {labels: {a: '{{ if }}'}}":          "not a valid template",

@@ -24,6 +24,9 @@ var (
 	// outageKinds are the kinds of the pages that hold back all other reports of an outage.
 	outageKinds = strings.Fields("alarm_active cluster_unreachable monitor_down quorum_lost quorum_unknown split_brain")
 
+	// unmeasuredKinds are the faults during which a member has no metrics, and so no symptoms of its own.
+	unmeasuredKinds = []string{"member_down"}
+
 	// tooLong has the alerts that end while their fault persists, because they look back only so far. The
 	// limit leaves time for a few evaluations.
 	tooLong = map[string]time.Duration{
@@ -142,7 +145,7 @@ func (g *alertGraph) describe(t *testing.T, same []rule) config.BundledAlert {
 	a := g.identify(same[0])
 	a.For, a.TooLong = delay, tooLong[a.Name]
 
-	var covers, asWarning []string
+	var covers, asWarning, whilePending []string
 	for _, r := range same {
 		if r.For != same[0].For {
 			t.Errorf("the rules of %s share an entry in custom_rules, so they need the same `for`", a.Key())
@@ -154,6 +157,10 @@ func (g *alertGraph) describe(t *testing.T, same []rule) config.BundledAlert {
 		a.HoldsPages = a.HoldsPages || a.Severity != "critical" && g.holdsPages(labels)
 		covers = slices.Concat(covers, g.muted(t, labels), g.heldBack(labels))
 
+		pending := r.knownLabels()
+		pending["alertstate"] = "pending"
+		whilePending = append(whilePending, g.heldBack(pending)...)
+
 		labels["severity"] = "warning"
 		asWarning = slices.Concat(asWarning, g.muted(t, labels), g.heldBack(labels))
 	}
@@ -162,6 +169,7 @@ func (g *alertGraph) describe(t *testing.T, same []rule) config.BundledAlert {
 	}
 
 	a.Covers = sortedSet(covers)
+	a.CoversWhilePending = sortedSet(whilePending)
 	a.CoversAsPage = sortedSet(slices.DeleteFunc(covers, func(key string) bool { return slices.Contains(asWarning, key) }))
 	return a
 }
@@ -200,6 +208,9 @@ func (g *alertGraph) muted(t *testing.T, source map[string]string) (keys []strin
 	t.Helper()
 	for _, inhibition := range g.Inhibitions {
 		if _, isSource := selectorFor(t, inhibition.Source, source); !isSource {
+			continue
+		}
+		if slices.Contains(inhibition.Equal, "member") && slices.Contains(unmeasuredKinds, source["kind"]) {
 			continue
 		}
 
