@@ -112,6 +112,23 @@ func TestCustomRuleNotesNameOnlyAlertsThatCanComeFirst(t *testing.T) {
 	}
 }
 
+func TestChangedCustomRulesNeedRendering(t *testing.T) {
+	before, _, err := loadCustomRules("EtcdMemberDown: {for: 15m}")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for entry, want := range map[string]string{"EtcdMemberDown: {for: '15m'}": "", "EtcdMemberDown: {for: 20m}": customRulesKey} {
+		after, _, err := loadCustomRules(entry)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Join(KeysNeedingRender(before, after), " "); got != want {
+			t.Errorf("%s: %q, want %q", entry, got, want)
+		}
+	}
+}
+
 func TestBrokenRuleTemplateDoesNotPreventLoading(t *testing.T) {
 	for entry, want := range map[string]string{
 		"EtcdMemberDown: {labels: {a: '{{ if }}'}}":          "not a valid template",

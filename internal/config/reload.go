@@ -5,6 +5,8 @@ import (
 	"encoding/hex"
 	"maps"
 	"reflect"
+	"slices"
+	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
@@ -37,6 +39,28 @@ func (f *File) KeysNeedingRestart(next *File) []string {
 		}
 	}
 	return changed
+}
+
+// KeysNeedingRender returns the keys whose changes reach Prometheus only with newly rendered rules.
+func KeysNeedingRender(previous, next *File) []string {
+	inRules := func(f *File) map[string]any {
+		volumes := map[string]any{}
+		for path, s := range f.c.doc.settings {
+			if strings.HasSuffix(path, ".data_volume") && s.value != "" {
+				volumes[path] = s.value
+			}
+		}
+
+		return map[string]any{
+			"data_volume":   volumes,
+			customRulesKey:  mapSlice(f.CustomRules(), CustomRule.String),
+			helperAlertsKey: f.c.doc.settings[helperAlertsKey].value,
+			nativeLimitsKey: f.Prometheus().Limits,
+		}
+	}
+
+	before, after := inRules(previous), inRules(next)
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(before)), func(key string) bool { return reflect.DeepEqual(before[key], after[key]) })
 }
 
 // AfterReload returns the configuration that is in effect when a process that started with f has reloaded

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"maps"
 	"os"
 	"strings"
 	"time"
@@ -70,8 +69,8 @@ func (a *App) reloadFile(retry bool) error {
 		if changed := a.opts.File.KeysNeedingRestart(c.File); len(changed) > 0 {
 			a.opts.Logger.Warn("changed keys take effect after a restart", "keys", strings.Join(changed, ", "))
 		}
-		if !maps.Equal(previous.Prometheus().Limits, c.File.Prometheus().Limits) {
-			a.opts.Logger.Warn("changed keys take effect once the rules are rendered again", "keys", "prometheus.native_limits")
+		if changed := config.KeysNeedingRender(previous, c.File); len(changed) > 0 {
+			a.opts.Logger.Warn("changed keys take effect once the rules are rendered again", "keys", strings.Join(changed, ", "))
 		}
 	}
 
