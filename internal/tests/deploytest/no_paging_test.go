@@ -1,8 +1,10 @@
 package deploytest
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -62,6 +64,40 @@ func TestChartRefusesNoPagingThatLosesAlerts(t *testing.T) {
 		out, err := templated(t, "", ordersValues, "--set-json=config.alerts.no_paging="+c.names, "--set-json=alertmanager.receivers="+c.receivers)
 		if err == nil || !strings.Contains(fmt.Sprint(err, string(out)), c.want) {
 			t.Errorf("%s with %s: %v, want %q", c.names, c.receivers, err, c.want)
+		}
+	}
+}
+
+func TestChartSaysWhatNoPagingMisses(t *testing.T) {
+	suite.Kubernetes(t)
+	const (
+		receivers = `--set-json=alertmanager.receivers={"critical": {"pagerdutyConfigs": [{}]}, "warning": {"slackConfigs": [{}]}}`
+		staging   = "preset=kubeadm,clusterName=staging,prometheusOperator.enabled=true"
+		native    = staging + ",prometheusOperator.nativeRules=true"
+	)
+	for _, c := range []struct {
+		values, names, more string
+		want                []string
+	}{
+		{values: staging, names: "staging"},
+		{values: native, names: "staging", want: []string{`probably "kube-etcd"`}},
+		{values: native, names: "staging,kube-etcd"},
+		{values: native, names: "staging,kube-etcd", more: "apiServer.quota=8GiB", want: []string{`probably "apiserver"`}},
+		{values: native, names: "staging,kube-etcd", more: "config.prometheus.etcd_selector=job='db'", want: []string{`probably "db"`, `lists "kube-etcd"`}},
+		{values: staging, names: "staging", more: "preset=kops", want: []string{`misses "staging-events"`}},
+		{values: staging, names: "staging", more: "alertmanager.receivers.warning.opsgenieConfigs[0].priority=P3", want: []string{"opsgenieConfigs"}},
+		{values: staging, names: "staging", more: `--set-json=alertmanager.receivers.critical={"slackConfigs": [{}]}`, want: []string{"has no effect"}},
+		{values: managedValues, names: "apiserver"},
+		{values: managedValues, names: "staging", want: []string{`probably "apiserver"`, `lists "staging"`}},
+	} {
+		text := string(template(t, "", receivers, c.values, "config.alerts.no_paging={"+c.names+"}", cmp.Or(c.more, "replicas=2")))
+		if !strings.Contains(text, "receiver: critical-no-paging") {
+			t.Errorf("%+v: the routes ignore no_paging", c)
+		}
+
+		warnings := regexp.MustCompile(`(?m)^# WARNING: .*`).FindAllString(text, -1)
+		if !slices.EqualFunc(warnings, c.want, strings.Contains) {
+			t.Errorf("%+v: the warnings are %q", c, warnings)
 		}
 	}
 }

@@ -24,6 +24,8 @@ func TestChartCombinesConfigWithOtherValues(t *testing.T) {
 		{values: "config.etcd.tls.server_name=a", section: "etcd", want: orders + "tls: {server_name: a, " + files + "}"},
 		{values: "config.etcd.tls.insecure_skip_verify=true", section: "etcd", want: orders + "tls: {insecure_skip_verify: true, " + pair + "}"},
 
+		{values: "config.etcd.labels.team=a,config.etcd.data_volume=job='node'", section: "etcd", want: orders + "labels: {team: a}, tls: {" + files + "}"},
+
 		// These releases must go on monitoring the same cluster under the same name.
 		{values: "config.etcd.endpoints={other:2379}", section: "etcd", want: "endpoints: ['other:2379']"},
 		{values: "config.etcd.dns_srv=example.com", section: "etcd", want: "dns_srv: example.com"},
@@ -51,6 +53,11 @@ func TestChartWarnsAboutValuesWithoutEffect(t *testing.T) {
 		{values: "config.clusters[0].name=orders,config.clusters[0].tls.ca_file=/etc/etcd-monitor/tls/ca.crt", want: "endpoints"},
 		{values: "config.alerts.no_paging={orders}", want: "config.alerts.no_paging"},
 		{values: "config.alerts.no_paging={orders,order},alertmanager.receivers.warning.slackConfigs[0].channel=a", want: "config.alerts.no_paging"},
+		{values: "preset=kubeadm,config.etcd.data_volume=job='node'", want: "config.etcd.data_volume"},
+		{values: "config.clusters[0].name=orders,config.clusters[0].data_volume=job='node'", want: "endpoints tls.secretName config.clusters[0].data_volume"},
+		{values: `--set-json=config.prometheus.custom_rules={"EtcdQuorumLost": {"annotations": {
+			"a": "{{ $labels.Status }} in .Alerts", "b": "{{.CommonLabels.a}}", "c": "{{ if $value }}{{ toUpper $.Status }}{{ end }}"}}}`,
+			want: "config.prometheus.custom_rules.EtcdQuorumLost.annotations.b config.prometheus.custom_rules.EtcdQuorumLost.annotations.c"},
 		{values: "storage.postgresql.host=db.data.svc"},
 		{values: "preset=kubeadm,storage.postgresql.host=db.svc.example.com"},
 		{

@@ -113,6 +113,9 @@ fsGroup: {{ $user }}
 {{- $config := deepCopy .Values.config }}
 {{- /* The exporter does not know the chart's receivers, so it would conclude that no_paging leaves no channel. */}}
 {{- with $config.alerts }}{{ $_ := unset . "no_paging" }}{{ end }}
+{{- /* The chart renders nothing for these keys, so commands in the pods must not expect their routes or rules. */}}
+{{- with $config.alerts }}{{ $_ := unset . "custom_routes_file" }}{{ end }}
+{{- range append ($config.clusters | default list) $config.etcd | compact }}{{ $_ := unset . "data_volume" }}{{ end }}
 {{- if regexMatch "^[a-z]+://[^/]+/." (dig "api" "external_url" "" $config) }}
 {{- fail "\n\nconfig.api.external_url must not have a path: probes and the ServiceMonitor would not find the pods. Configure your proxy to strip the path instead.\n" }}
 {{- end }}

@@ -27,7 +27,11 @@
 {{- fail "\n\nThe Prometheus Operator was not found, so there would be no alerts. With helm template, set prometheusOperator.enabled=true.\nIf you run Prometheus without the operator, set it to false and load the output of: etcd-monitor render rules apiserver --quota=SIZE\n" }}
 {{- end }}
 
-{{- $asked := dict "endpoints" $v.endpoints "config" (omit $v.config "prometheus") "extraArgs" $v.extraArgs "tls.secretName" $v.tls.secretName "clusterName" (ne ($v.clusterName | default "default") "default") }}
+{{- /* The routes read these keys of config.alerts, or the chart warns about them. */}}
+{{- $otherAlerts := omit ($v.config.alerts | default dict) "custom_routes_file" "dedup_window" "no_paging" "repeat_interval" }}
+{{- $otherEtcd := omit ($v.config.etcd | default dict) "data_volume" }}
+{{- $otherConfig := or (omit $v.config "alerts" "etcd" "prometheus") $otherAlerts $otherEtcd }}
+{{- $asked := dict "endpoints" $v.endpoints "config" $otherConfig "extraArgs" $v.extraArgs "tls.secretName" $v.tls.secretName "clusterName" (ne ($v.clusterName | default "default") "default") }}
 {{- $asked = merge $asked (dict "backup.enabled" $v.backup.enabled "operator.enabled" $v.operator.enabled "storage.file.enabled" $v.storage.file.enabled "storage.postgresql.host" $v.storage.postgresql.host) }}
 {{- $asked = merge $asked (dict "prometheusOperator.nativeRules" $v.prometheusOperator.nativeRules "alertmanager.receivers.watchdog" ($v.alertmanager.receivers | default dict).watchdog) }}
 {{- range $name, $value := $asked }}

@@ -1,9 +1,20 @@
 {{/*
 Warnings about values that do not take effect, one per line. They are no errors, because releases with such values
-may work. NOTES.txt shows them, and so does a comment in the ConfigMap, because helm template prints no notes.
+may work. NOTES.txt shows them, and so do comments among the objects, because helm template prints no notes.
 */}}
 {{- define "etcd-monitor.unused" -}}
-{{- print (include "etcd-monitor.unused.connection" .) (include "etcd-monitor.unused.alerts" .) (include "etcd-monitor.unused.overridden" .) | trim }}
+{{- $text := "" }}
+{{- if include "etcd-monitor.exporter" . }}{{ $text = include "etcd-monitor.unused.connection" . }}{{ end }}
+{{- range list "unused.alerts" "noPaging.warnings" "unused.rules" "unused.overridden" }}
+{{- $text = print $text (include (print "etcd-monitor." .) $) }}
+{{- end }}
+{{- trim $text }}
+{{- end }}
+
+{{- define "etcd-monitor.unused.comments" -}}
+{{- range include "etcd-monitor.unused" . | splitList "\n" | compact }}
+# {{ . }}
+{{- end }}
 {{- end }}
 
 {{- define "etcd-monitor.unused.connection" -}}
@@ -18,7 +29,7 @@ may work. NOTES.txt shows them, and so does a comment in the ConfigMap, because 
 {{- if $v.endpoints }}
 WARNING: endpoints has no effect, because {{ $section }} or extraArgs says where etcd is.
 {{- end }}
-{{- else if and $v.config.etcd (not $v.endpoints) }}
+{{- else if and (omit ($v.config.etcd | default dict) "data_volume") (not $v.endpoints) }}
 WARNING: config.etcd has no address, so the pods look for etcd on localhost: set endpoints.
 {{- end }}
 {{- if and $names (ne ($v.clusterName | default "default") "default") (not (has $v.clusterName $names)) }}
@@ -62,18 +73,11 @@ WARNING: {{ $flag }} in extraArgs reaches neither the backup job nor the command
 WARNING: config.alerts.{{ . }} has no effect on the chart's routes: {{ $advice }}.
 {{- end }}
 {{- end }}
-{{- range $key, $_ := pick $alerts "routes" "watchdog_url_file" }}
+{{- range $key, $_ := pick $alerts "custom_routes_file" "routes" "watchdog_url_file" }}
 WARNING: config.alerts.{{ $key }} has no effect on the chart's routes: {{ $advice }}.
 {{- end }}
 
-{{- if $alertmanager.receivers }}
-{{- range $alerts.no_paging }}
-{{- $known := include "etcd-monitor.clusters" $ | fromJsonArray | join "|" }}
-{{- if not (regexMatch (printf "^(%s)$" $known) (toString .)) }}
-WARNING: config.alerts.no_paging lists {{ quote . }}, which is not a cluster of this release: it applies only if alerts have exactly this cluster name.
-{{- end }}
-{{- end }}
-{{- else }}
+{{- if not $alertmanager.receivers }}
 {{- range $key, $_ := pick $alerts "dedup_window" "no_paging" "repeat_interval" }}
 WARNING: config.alerts.{{ $key }} has no effect without alertmanager.receivers.
 {{- end }}
@@ -88,15 +92,36 @@ WARNING: alertmanager.namespace has no effect without alertmanager.config.
 {{- end }}
 {{- end }}
 
+{{- define "etcd-monitor.unused.rules" -}}
+{{- $config := .Values.config }}
+{{- $advice := `use the alerts of node_exporter's mixin, or replace the chart's rules with the output of "etcd-monitor render prometheusrule"` }}
+{{- if ($config.etcd).data_volume }}
+WARNING: config.etcd.data_volume has no effect on the chart's rules: {{ $advice }}.
+{{- end }}
+{{- range $i, $cluster := $config.clusters }}
+{{- if .data_volume }}
+WARNING: config.clusters[{{ $i }}].data_volume has no effect on the chart's rules: {{ $advice }}.
+{{- end }}
+{{- end }}
+
+{{- $ofAlertmanager := `\{\{([^}]*[\s(|$])?\.(Alerts|Annotations|Common(Labels|Annotations)|GroupLabels|Receiver|Status|StartsAt|EndsAt|GeneratorURL)\b` }}
+{{- range $key, $change := ($config.prometheus).custom_rules }}
+{{- $change = $change | default dict }}
+{{- if and (not (dig "enabled" true $change)) (omit $change "enabled") }}
+WARNING: the other keys of config.prometheus.custom_rules.{{ $key }} have no effect: enabled is false.
+{{- end }}
+{{- range $section, $templates := pick $change "labels" "annotations" }}{{ range $name, $text := $templates }}
+{{- if regexMatch $ofAlertmanager (toString $text) }}
+WARNING: config.prometheus.custom_rules.{{ $key }}.{{ $section }}.{{ $name }} uses a field of Alertmanager's, which Prometheus cannot expand: use $labels or $value.
+{{- end }}
+{{- end }}{{ end }}
+{{- end }}
+{{- end }}
+
 {{- define "etcd-monitor.unused.overridden" -}}
 {{- $v := .Values }}
 {{- range $key, $_ := pick ($v.config.api | default dict) "host" "port" }}
 WARNING: config.api.{{ $key }} has no effect: the pods listen on all addresses, at the chart's value port.
-{{- end }}
-{{- range $key, $change := ($v.config.prometheus).custom_rules }}
-{{- if and (not (dig "enabled" true ($change | default dict))) (omit ($change | default dict) "enabled") }}
-WARNING: the other keys of config.prometheus.custom_rules.{{ $key }} have no effect: enabled is false.
-{{- end }}
 {{- end }}
 {{- if and $v.backup.address ($v.config.backup).directory }}
 WARNING: backup.address is overridden by config.backup.directory.

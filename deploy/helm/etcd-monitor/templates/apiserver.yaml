@@ -10,3 +10,5 @@
 {{- $groups := include "etcd-monitor.groups" (dict "root" . "file" "files/etcd-apiserver.rules.yml" "quota" (include "etcd-monitor.quota" .)) | fromYamlArray }}
 {{- include "etcd-monitor.ruleObjects" (dict "root" . "suffix" "-apiserver" "groups" $groups) }}
 {{- end }}
+{{- /* Other presets have these comments in the exporter's ConfigMap. */}}
+{{- if not (include "etcd-monitor.exporter" .) }}{{ include "etcd-monitor.unused.comments" . }}{{ end }}

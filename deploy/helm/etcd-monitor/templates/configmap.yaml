@@ -2,9 +2,7 @@
 {{- if include "etcd-monitor.exporter" . -}}
 apiVersion: v1
 kind: ConfigMap
-{{- range include "etcd-monitor.unused" . | splitList "\n" | compact }}
-# {{ . }}
-{{- end }}
+{{- include "etcd-monitor.unused.comments" . }}
 metadata:
   {{- include "etcd-monitor.metadata" . | nindent 2 }}
 data:
