@@ -90,8 +90,10 @@ func TestCustomRuleNotesNameOnlyAlertsThatCanComeFirst(t *testing.T) {
 		{entries: []string{"EtcdBackendCommitSlow: {enabled: false}", "EtcdServerBackendCommitSlow: {for: 1h}"}, want: "EtcdServerBackendCommitSlow"},
 		{entries: []string{"EtcdMemberDown: {for: 4m}"}, want: "EtcdServerMemberDown"},
 		{entries: []string{"EtcdNoFaultTolerance: {for: 1h}"}},
-		{entries: []string{"EtcdServerDatabaseFillingUp/critical: {enabled: false}"},
-			want: "EtcdServerDatabaseFillingUp/warning, EtcdServerDatabaseFragmented, EtcdServerDatabaseNearQuota/warning"},
+		{
+			entries: []string{"EtcdServerDatabaseFillingUp/critical: {enabled: false}"},
+			want:    "EtcdServerDatabaseFillingUp/warning, EtcdServerDatabaseFragmented, EtcdServerDatabaseNearQuota/warning",
+		},
 		{entries: []string{"EtcdDatabaseNearQuota/critical: {for: 6m, severity: warning}"}, want: "EtcdDatabaseNearQuota/warning"},
 
 		// This is the manual's example. A member is missing if its target disappears while it reboots.

@@ -55,9 +55,11 @@ func TestChartWarnsAboutValuesWithoutEffect(t *testing.T) {
 		{values: "config.alerts.no_paging={orders,order},alertmanager.receivers.warning.slackConfigs[0].channel=a", want: "config.alerts.no_paging"},
 		{values: "preset=kubeadm,config.etcd.data_volume=job='node'", want: "config.etcd.data_volume"},
 		{values: "config.clusters[0].name=orders,config.clusters[0].data_volume=job='node'", want: "endpoints tls.secretName config.clusters[0].data_volume"},
-		{values: `--set-json=config.prometheus.custom_rules={"EtcdQuorumLost": {"annotations": {
+		{
+			values: `--set-json=config.prometheus.custom_rules={"EtcdQuorumLost": {"annotations": {
 			"a": "{{ $labels.Status }} in .Alerts", "b": "{{.CommonLabels.a}}", "c": "{{ if $value }}{{ toUpper $.Status }}{{ end }}"}}}`,
-			want: "config.prometheus.custom_rules.EtcdQuorumLost.annotations.b config.prometheus.custom_rules.EtcdQuorumLost.annotations.c"},
+			want: "config.prometheus.custom_rules.EtcdQuorumLost.annotations.b config.prometheus.custom_rules.EtcdQuorumLost.annotations.c",
+		},
 		{values: "storage.postgresql.host=db.data.svc"},
 		{values: "preset=kubeadm,storage.postgresql.host=db.svc.example.com"},
 		{
