@@ -214,6 +214,8 @@ alerts:
   #watchdog_url_file: /etc/alertmanager/secrets/watchdog_url
   # Clusters whose critical alerts go only to the channels for warnings.
   #no_paging: [staging]
+  # Your own routes, receivers and time intervals, in Alertmanager's syntax.
+  #custom_routes_file: /etc/etcd-monitor/routes.yml
   email:
     enabled: false
     #smtp_server: smtp.example.com

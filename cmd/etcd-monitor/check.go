@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"slices"
 
 	"github.com/alecthomas/kingpin/v2"
 
@@ -62,7 +63,12 @@ func (c *checkConfig) run(ctx context.Context, stdout, stderr io.Writer) error {
 		return problems
 	}
 
-	for _, w := range append(loaded.Warnings, checkHistory(ctx, f)...) {
+	f, routeWarnings, err := checkCustomRoutes(f)
+	if err != nil {
+		return err
+	}
+
+	for _, w := range slices.Concat(loaded.Warnings, routeWarnings, checkHistory(ctx, f)) {
 		if w.Key != "" { // A warning without a key applies to the whole file.
 			w.Message = w.Key + ": " + w.Message
 		}

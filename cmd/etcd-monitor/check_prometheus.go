@@ -86,7 +86,7 @@ func (c *checkPrometheus) load(ctx context.Context, stderr io.Writer) error {
 		return err
 	}
 
-	file, err := c.settings.loadAndWarn(ctx, stderr, "prometheus")
+	file, err := c.settings.loadForRules(ctx, stderr)
 	if err != nil {
 		return err
 	}

@@ -120,7 +120,9 @@ func (c *yamlChecker) check(text string) (kind string, err error) {
 	case has("relabel_configs", "metric_relabel_configs"):
 		o["job_name"] = "etcd-monitor"
 		return "configuration of Prometheus", c.prometheus(yamlObject{"scrape_configs": []any{o}})
-	case has("receivers", "route", "inhibit_rules"):
+	case has("routes", "receivers") && !has("route"):
+		return "custom routes", c.customRoutes(o)
+	case has("route", "inhibit_rules"):
 		return "configuration of Alertmanager", c.alertmanager(o)
 	case has("basic_auth_users", "tls_server_config"):
 		return "web configuration", checksClean(c.t, "--web.config.file="+c.save(c.files.replaceIn(o, "")))
@@ -189,6 +191,32 @@ func (c *yamlChecker) alertmanager(o yamlObject) error {
 	file := c.save(c.files.replaceIn(whole, ""))
 	if code, _, stderr := runCommand(c.t, "check", "alertmanager", file); code != cli.ExitOK {
 		return errors.New(stderr)
+	}
+	return runChecker(c.t, "amtool", "check-config", file)
+}
+
+// customRoutes renders the block beside the channels that it does not replace, and checks the result.
+func (c *yamlChecker) customRoutes(o yamlObject) error {
+	alerts := yamlObject{
+		"custom_routes_file": c.save(c.files.replaceIn(o, "")),
+		"console":            yamlObject{"enabled": false},
+		"slack":              yamlObject{"enabled": true, "webhook_url_file": c.files.of("url_file")},
+		"pagerduty":          yamlObject{"enabled": true, "integration_key_file": c.files.secret},
+	}
+	receivers, _ := o["receivers"].([]any)
+	for _, r := range receivers {
+		delete(alerts, r.(yamlObject)["name"].(string))
+	}
+
+	dir := c.t.TempDir()
+	file := filepath.Join(dir, "alertmanager.yml")
+	for _, command := range [][]string{
+		{"render", "alertmanager", "--out=" + dir, "--config.file=" + c.save(yamlObject{"alerts": alerts})},
+		{"check", "alertmanager", file},
+	} {
+		if code, _, stderr := runCommand(c.t, command...); code != cli.ExitOK || stderr != "" {
+			return fmt.Errorf("%s exits with %d: %s", command[0], code, stderr)
+		}
 	}
 	return runChecker(c.t, "amtool", "check-config", file)
 }

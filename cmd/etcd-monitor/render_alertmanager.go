@@ -12,6 +12,7 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
+	amrouting "github.com/etcd-monitor/etcd-monitor/internal/alerting/routing"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -46,7 +47,7 @@ func (r *renderAlertmanager) run(ctx context.Context, stdout, stderr io.Writer) 
 	if err != nil {
 		return err
 	}
-	c, err := r.settings.loadAndWarn(ctx, stderr, "alerts", "alertmanager", "prometheus")
+	c, err := r.settings.loadWithRoutes(ctx, stderr, "alerts", "alertmanager", "prometheus")
 	if err != nil {
 		return err
 	}
@@ -59,7 +60,7 @@ func (r *renderAlertmanager) run(ctx context.Context, stdout, stderr io.Writer) 
 	if err != nil {
 		return err
 	}
-	if c.ExternalURL() == nil && c.Alerts().Console.Enabled {
+	if c.ExternalURL() == nil && config.UsesBundledReceiver(c.Alerts(), "console") {
 		fmt.Fprintf(stderr, "%sAlertmanager will send alerts to etcd-monitor at %s for logging: set api.external_url if this address is wrong\n",
 			cli.WarningPrefix, exporter)
 	}
@@ -107,9 +108,15 @@ func alertmanagerConfig(stderr io.Writer, c *config.File, exporter *url.URL, sec
 		return nil, fmt.Errorf("%w; use --out=DIR", err)
 	}
 
+	fate := "will only be written to etcd-monitor's log"
+	if !c.Alerts().Console.Enabled {
+		fate = "will be discarded"
+	}
+	if c.CustomRoutesFile() != "" {
+		fate += ", unless one of your routes matches them"
+	}
 	for _, severity := range unroutedSeverities(c) {
-		fmt.Fprintf(stderr, "%salerts of severity %s will only be written to etcd-monitor's log: "+
-			"enable Slack, e-mail or the webhook, or set alerts.routes.%[2]s\n", cli.WarningPrefix, severity)
+		fmt.Fprintf(stderr, "%salerts of severity %s %s: enable Slack, e-mail or the webhook, or set alerts.routes.%[2]s\n", cli.WarningPrefix, severity, fate)
 	}
 	return d, err
 }
@@ -119,7 +126,7 @@ func alertmanagerConfig(stderr io.Writer, c *config.File, exporter *url.URL, sec
 func warnIfWebhookTokenMissing(stderr io.Writer, c *config.File, exporter *url.URL) {
 	console, host := c.Alerts().Console, exporter.Hostname()
 	local := host == "localhost" || net.ParseIP(host).IsLoopback()
-	if !console.Enabled || console.TokenFile != "" || local {
+	if !config.UsesBundledReceiver(c.Alerts(), "console") || console.TokenFile != "" || local {
 		return
 	}
 
@@ -127,14 +134,19 @@ func warnIfWebhookTokenMissing(stderr io.Writer, c *config.File, exporter *url.U
 		"set alertmanager.webhook_token_file, or set alerts.console.enabled to false\n", cli.WarningPrefix)
 }
 
-// unroutedSeverities returns the severities that have no configured route and whose alerts are therefore only
-// logged. It returns nil unless PagerDuty is enabled, which is a sign that the user expects notifications.
+// unroutedSeverities returns the severities that have no configured route and whose alerts therefore notify nobody.
+// It returns nil unless PagerDuty or custom routes are configured, which is a sign that the user expects notifications.
 func unroutedSeverities(c *config.File) []string {
 	alerts := c.Alerts()
+	if !alerts.Enabled("pagerduty") && c.CustomRoutesFile() == "" {
+		return nil
+	}
+
 	var unrouted []string
 	for _, severity := range config.Severities {
 		hasRoute := slices.ContainsFunc(c.Values(), func(v config.Value) bool { return v.Key == "alerts.routes."+severity })
-		if alerts.PagerDuty.Enabled && !hasRoute && slices.Equal(alerts.Routes[severity], []string{"console"}) {
+		onlyLogged := slices.Equal(alerts.Routes[severity], []string{"console"}) && config.UsesBundledReceiver(alerts, "console")
+		if (onlyLogged || alerts.CatchAll() == "") && !hasRoute && !amrouting.HasCustomRouteFor(alerts, severity) {
 			unrouted = append(unrouted, severity)
 		}
 	}

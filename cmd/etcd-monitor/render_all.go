@@ -76,7 +76,7 @@ func (r *renderAll) bundle(ctx context.Context, stderr io.Writer) (b bundle.Bund
 		return b, err
 	}
 
-	if b.Config, err = r.settings.loadAndWarn(ctx, stderr, "prometheus", "alerts", "alertmanager"); err != nil {
+	if b.Config, err = r.settings.loadWithRoutes(ctx, stderr, "prometheus", "alerts", "alertmanager"); err != nil {
 		return b, err
 	}
 	r.settings.Print(stderr, config.NativeLimitNotes(b.Config))

@@ -82,7 +82,7 @@ func ruleSetCommand(cmd *kingpin.CmdClause, runbooks *string, format func(string
 		s.Warn(stderr, cli.NoEffectRule{
 			When: *name != rules.Native, Flags: "prometheus.etcd-selector native-limit.*", Why: "it applies only to the native rule set",
 		})
-		c, err := s.loadAndWarn(ctx, stderr, "prometheus")
+		c, err := s.loadForRules(ctx, stderr)
 		if err != nil {
 			return nil, err
 		}

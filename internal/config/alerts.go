@@ -26,7 +26,8 @@ type Alerts struct {
 	// Routes maps each severity to the enabled channels that receive its alerts.
 	Routes map[string][]string
 
-	customRules []CustomRule
+	customRules  []CustomRule
+	customRoutes CustomRoutes
 }
 
 // File names below are absolute paths on the Alertmanager host.
@@ -93,7 +94,7 @@ func (f *File) Alerts() Alerts { return f.c.doc.alerts() }
 func (d *document) alerts() Alerts {
 	a := decode[Alerts](d, "alerts")
 	a.DedupIsDefault = !d.isExplicit("alerts.dedup_window")
-	a.customRules = get[[]CustomRule](d, customRulesKey)
+	a.customRules, a.customRoutes = get[[]CustomRule](d, customRulesKey), d.customRoutes
 	a.Console.TokenFile = d.absolutePath("alertmanager.webhook_token_file")
 	a.Email.Server, a.Email.Port = splitMailServer(a.Email.Server, a.Email.Port)
 
@@ -103,18 +104,23 @@ func (d *document) alerts() Alerts {
 		if !configured {
 			channels = defaultRoutes[severity]
 		}
-		if !configured && severity == "info" && !a.Email.Enabled {
+		if !configured && severity == "info" && !a.Enabled("email") {
 			// E-mail is disabled, so send info alerts to Slack too. Some of them need a person to act, for
 			// example to approve a remedy.
 			channels = append([]string{"slack"}, channels...)
 		}
-		a.Routes[severity] = slices.DeleteFunc(slices.Clone(channels), func(c string) bool { return !d.channelEnabled(c) })
+		a.Routes[severity] = slices.DeleteFunc(slices.Clone(channels), func(c string) bool { return !a.Enabled(c) })
 	}
 	return a
 }
 
-// Enabled reports whether one of the Channels is enabled.
+// Enabled reports whether one of the Channels is enabled. A receiver of the site's own enables the channel that
+// it is named after.
 func (a Alerts) Enabled(channel string) bool {
+	if slices.Contains(a.customRoutes.Defined, channel) {
+		return true
+	}
+
 	switch channel {
 	case "email":
 		return a.Email.Enabled
@@ -192,16 +198,26 @@ func (d *document) checkAlerts() {
 	if password != d.hasValue("alerts.email.username") && d.channelEnabled("email") {
 		d.fail(d.settings["alerts.email.enabled"].origin, "alerts.email.username", "a user name and a password must be set together")
 	}
+}
 
+// checkRoutes checks that the alerts are routed to enabled channels.
+func (d *document) checkRoutes() {
+	if !d.channelsAreKnown() {
+		return
+	}
+
+	a := d.alerts()
 	for _, severity := range Severities {
 		s := d.settings["alerts.routes."+severity]
 		channels, _ := s.value.([]string)
 		for i, c := range channels {
-			if checkChannel(c) == nil && !d.channelEnabled(c) { // an unknown channel has been reported already
+			if checkChannel(c) == nil && !a.Enabled(c) { // an unknown channel has been reported already
 				d.fail(s.itemOrigins[i], "alerts.routes."+severity, "%s is not enabled (alerts.%s.enabled)", c, c)
 			}
 		}
 	}
+
+	d.checkNoPaging(a)
 }
 
 // warnSlackAppSettings warns about the settings that Slack ignores if the webhook belongs to a Slack app,

@@ -1,6 +1,9 @@
 package config
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 const noPagingKey = "alerts.no_paging"
 
@@ -26,17 +29,16 @@ func NoPagingChannelsFor(a Alerts, severity string) []string {
 }
 
 // checkNoPaging refuses a configuration in which nobody would learn of an outage in a cluster that does not page.
-func (d *document) checkNoPaging() {
+func (d *document) checkNoPaging(a Alerts) {
 	if !d.hasValue(noPagingKey) || d.hasProblem("alerts.") {
 		return
 	}
 
-	a := d.alerts()
 	channels := NoPagingChannelsFor(a, "critical")
 
 	// The console is on by default, so it replaces a page only if the user has chosen it.
 	loggedByDefault := slices.Equal(channels, []string{"console"}) && !d.isExplicit("alerts.routes.warning")
-	if len(channels) == 0 || a.PagerDuty.Enabled && loggedByDefault {
+	if len(channels) == 0 || a.Enabled("pagerduty") && loggedByDefault {
 		d.fail(d.settings[noPagingKey].origin, noPagingKey, "leaves no channel for the critical alerts of these clusters: "+
 			"send warnings to Slack, email or the webhook, or set alerts.routes.warning to [console] to only log them")
 	}
@@ -45,9 +47,21 @@ func (d *document) checkNoPaging() {
 // warnNoPaging warns if a cluster may page although the user has listed it. An unknown name is not an error,
 // because clusters that only the native or API server rules cover are not configured.
 func (d *document) warnNoPaging(a Alerts) {
+	if len(a.NoPaging) == 0 {
+		return
+	}
+
 	s := d.settings[noPagingKey]
-	if len(a.NoPaging) > 0 && a.CatchAll() == "console" {
-		d.warnNoEffect(s.origin, noPagingKey, "has no effect: it changes only the bundled routes, and they have no channel but the console")
+	uncovered := slices.DeleteFunc(slices.Clone(a.customRoutes.Used), func(receiver string) bool {
+		return slices.Contains(Channels, receiver) || !slices.Contains(a.customRoutes.Defined, receiver)
+	})
+	if len(uncovered) > 0 {
+		d.warnNoEffect(s.origin, noPagingKey, "does not cover these receivers of %s: %s; if one of them pages, exclude the clusters in its routes",
+			customRoutesKey, strings.Join(mapSlice(uncovered, Quote), ", "))
+	}
+
+	if why := whyNoPagingChangesNothing(a); why != "" {
+		d.warnNoEffect(s.origin, noPagingKey, "has no effect: %s", why)
 		return
 	}
 
@@ -62,4 +76,20 @@ func (d *document) warnNoPaging(a Alerts) {
 				Quote(name), didYouMean(ClosestMatch(name, known)))
 		}
 	}
+}
+
+// whyNoPagingChangesNothing returns "" if the clusters in NoPaging have other receivers than the rest.
+func whyNoPagingChangesNothing(a Alerts) string {
+	diverts := func(severity string) bool {
+		usual, diverted := ChannelsFor(a, severity), NoPagingChannelsFor(a, severity)
+		return slices.ContainsFunc(usual, func(channel string) bool { return !slices.Contains(diverted, channel) })
+	}
+
+	switch {
+	case slices.ContainsFunc(Severities, diverts), slices.Contains(a.customRoutes.Used, "pagerduty"):
+		return ""
+	case a.CatchAll() == "console":
+		return "it changes only the bundled routes, and they have no channel but the console"
+	}
+	return "nothing goes to PagerDuty, and the channels for critical alerts get warnings too"
 }

@@ -15,9 +15,19 @@ const AlertmanagerRetention = 120 * time.Hour
 func (d *document) warnUndeliverable(a Alerts) {
 	d.warnEmail(a.Email)
 	d.warnWebhook(a.Webhook)
+	d.warnRepeatInterval(a)
+}
+
+// warnRoutes warns about valid routes that probably do not lead where the user expects.
+func (d *document) warnRoutes() {
+	if !d.channelsAreKnown() {
+		return
+	}
+
+	a := d.alerts()
+	d.warnReplacedChannels()
 	d.warnEmptyRoutes(a)
 	d.warnUnroutedChannels(a)
-	d.warnRepeatInterval(a)
 	d.warnNoPaging(a)
 }
 
@@ -42,6 +52,7 @@ func (d *document) warnEmptyRoutes(a Alerts) {
 // warnUnroutedChannels warns about enabled channels that no route leads to.
 func (d *document) warnUnroutedChannels(a Alerts) {
 	used := []string{a.CatchAll(), "console"} // The console is enabled without being asked for.
+	used = append(used, a.customRoutes.Used...)
 	if a.WatchdogFile == "" {
 		used = append(used, "webhook")
 	}
@@ -50,9 +61,15 @@ func (d *document) warnUnroutedChannels(a Alerts) {
 	}
 
 	for _, channel := range Channels {
-		if path := "alerts." + channel + ".enabled"; a.Enabled(channel) && !slices.Contains(used, channel) {
-			d.warnNoEffect(d.settings[path].origin, path, "has no effect: alerts.routes sends nothing to %s", channel)
+		if !a.Enabled(channel) || slices.Contains(used, channel) {
+			continue
 		}
+
+		path := customRoutesKey
+		if UsesBundledReceiver(a, channel) {
+			path = "alerts." + channel + ".enabled"
+		}
+		d.warnNoEffect(d.settings[path].origin, path, "has no effect: alerts.routes sends nothing to %s", channel)
 	}
 }
 

@@ -100,9 +100,26 @@ func (a BundledAlert) WhyNotSeverity(severity string) string {
 	case a.Outage:
 		return outageRefusal
 	case a.HasSibling && severity == "critical":
-		return "the rules would mistake this warning for the page of the same name: add a label, and route that label to your pager"
+		return "the rules would mistake this warning for the page of the same name: " + a.howToPageEarlier()
 	}
 	return ""
+}
+
+// pageThresholds maps the names of alerts to the keys that decide when their warning becomes a page.
+var pageThresholds = map[string]string{
+	"EtcdCertificateExpiring":     "monitoring.thresholds." + ThresholdCertificateCritical,
+	"EtcdDatabaseNearQuota":       "monitoring.thresholds." + ThresholdDBQuotaRatioCritical,
+	"EtcdWALFsyncSlow":            "monitoring.thresholds." + ThresholdWALFsyncCritical,
+	"EtcdServerDatabaseNearQuota": nativeLimitsKey + "." + ThresholdDBQuotaRatioCritical,
+	"EtcdServerWALFsyncSlow":      nativeLimitsKey + "." + ThresholdWALFsyncCritical,
+}
+
+func (a BundledAlert) howToPageEarlier() string {
+	const route = "route the warning to your pager, in " + customRoutesKey + " or ahead of the bundled route in your own Alertmanager"
+	if key := pageThresholds[a.Name]; key != "" {
+		return "move the page with " + key + ", or " + route
+	}
+	return route
 }
 
 // findAlert returns the alert that a key of prometheus.custom_rules selects.

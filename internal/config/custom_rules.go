@@ -99,7 +99,7 @@ func checkDelay(v any) error {
 func checkCustomSeverity(v any) error {
 	if v != "critical" && v != "warning" {
 		return errors.New("is not critical or warning: with another severity, the alert could mute warnings " +
-			"without reaching their channels; set enabled to false, or add a label for your own routes")
+			"without reaching their channels; set enabled to false, or give it a route in " + customRoutesKey)
 	}
 	return nil
 }

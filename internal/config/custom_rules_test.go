@@ -37,7 +37,7 @@ func TestCustomRulesAreRefusedWithLineAndAdvice(t *testing.T) {
 		"EtcdServerMemberMissing: {enabled: false}":      "longer `for`",
 		"EtcdServerMemberNoLeader: {enabled: false}":     "silence",
 		"EtcdServerMemberNoLeader: {for: 15m}":           "silence",
-		"EtcdWALFsyncSlow/warning: {severity: critical}": "add a label",
+		"EtcdWALFsyncSlow/warning: {severity: critical}": "monitoring.thresholds.wal_fsync_p99_seconds_critical",
 		"EtcdMembershipChanged: {for: 20m}":              "might never fire",
 		"EtcdClusterNoLongerObserved: {for: 1h}":         "less than 50m",
 	} {

@@ -36,6 +36,12 @@ var alertKeys = []key{
 		doc: "Exact names of clusters, such as staging, whose critical alerts go only to the channels for warnings. " +
 			"None of their alerts reaches PagerDuty, so warnings must have another channel.",
 	},
+	{
+		path: customRoutesKey, kind: kindText,
+		doc: "File with your own `routes`, `receivers` and `time_intervals`, in Alertmanager's syntax. " +
+			"`render` puts the routes before the channels, and a receiver that is named after a channel replaces it. " +
+			"`serve` does not read this file, and it has no effect in the chart.",
+	},
 	{path: "alerts.email", kind: kindSection, precondition: unlessSetInFile("enabled", requireTrue("enabled")), doc: "Email notifications."},
 	{path: "alerts.email.enabled", kind: kindBool, def: "false", doc: "Send alerts by email."},
 	{path: "alerts.email.smtp_server", kind: kindText, doc: "The SMTP server, as `HOST` or `HOST:PORT`."},

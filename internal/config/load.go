@@ -56,7 +56,7 @@ func (d *document) load(data []byte, isFile bool, o Overrides) (*File, []Warning
 	d.crossCheck(f.clusters)
 	d.checkPrometheus(f.clusters)
 	d.checkAlerts()
-	d.checkNoPaging()
+	d.checkRoutes()
 	d.checkPlaceholders()
 	d.checkPushgatewayFiles()
 	d.checkAllowedOrigins()
@@ -75,6 +75,7 @@ func (d *document) load(data []byte, isFile bool, o Overrides) (*File, []Warning
 	d.clusters, d.collectors = f.clusters, o.Collectors
 	d.warnUnmetPreconditions(root, "", nil)
 	d.warnUndeliverable(d.alerts())
+	d.warnRoutes()
 	d.warnIneffectivePolicies()
 	return &File{f}, d.warnings, nil
 }

@@ -132,7 +132,7 @@ func (f *File) HelperAlerts() bool { return get[string](f.c.doc, helperAlertsKey
 // rendered routes or by the user's own routes.
 func (f *File) WatchdogHasReceiver() bool {
 	a := f.Alerts()
-	return a.WatchdogFile != "" || a.Webhook.Enabled || get[string](f.c.doc, helperAlertsKey) == "watchdog"
+	return a.WatchdogFile != "" || a.Enabled("webhook") || get[string](f.c.doc, helperAlertsKey) == "watchdog"
 }
 
 // TakenLabels lists the label names that are already used by etcd-monitor's metrics, by its rules or by the

@@ -42,6 +42,7 @@ type document struct {
 	clusters   []Cluster
 	collectors map[string]bool
 
+	customRoutes     CustomRoutes    // set by WithCustomRoutes
 	permissionWarned map[string]bool // files whose permissions have already caused a warning
 
 	// These functions access the file system and the clock. Tests replace them.

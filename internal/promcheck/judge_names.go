@@ -91,7 +91,8 @@ func (j *judgement) judgeClusterNames() {
 			if first >= 0 && sharing[first].identity.String() != c.identity.String() {
 				j.addFinding(Finding{
 					Code: codeNamesDiffer, Severity: cluster.Warning,
-					Text: "The same members appear under two cluster names, so their alerts are not deduplicated and each fault is reported twice.",
+					Text: "The same members appear under two cluster names, so each fault is reported twice, " +
+						"and a silence or `alerts.no_paging` for one name misses the other.",
 					Advice: fmt.Sprintf("Give both sources the same value of %s, or exclude one with `prometheus.etcd_selector`.",
 						strings.Join(j.site.Identity(), " and ")),
 				}, fmt.Sprintf("%s and %s", sharing[first], c))

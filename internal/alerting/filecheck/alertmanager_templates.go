@@ -54,7 +54,7 @@ func (c *amChecker) checkTemplates(ctx context.Context, top *yaml.Node) {
 		return
 	}
 
-	c.executeTemplates(ctx, top, globs)
+	c.executeTemplates(ctx, top, func(o template.Option) (*template.Template, error) { return template.FromGlobs(globs, o) })
 	if len(c.problems) > before {
 		for i, glob := range unmatched {
 			c.addProblem(yamlnode.Items(list)[i], yamlnode.IndexPath("templates", i), "%s: file not found", glob)
@@ -85,11 +85,14 @@ func checkTemplateFiles(files []string) error {
 // literalSecretKeys lists the secrets that Alertmanager does not treat as templates. A template error would quote them.
 var literalSecretKeys = []string{"auth_password", "auth_secret", "bearer_token", "client_secret", "credentials", "password", "secrets"}
 
-// executeTemplates loads the template files that match globs, then runs every template in the receivers with sample
-// notifications.
-func (c *amChecker) executeTemplates(ctx context.Context, top *yaml.Node, globs []string) {
+func isTemplate(n *yaml.Node, key string) bool {
+	return strings.Contains(n.Value, "{{") && !slices.Contains(literalSecretKeys, key)
+}
+
+// executeTemplates loads the template files, then runs every template in the receivers with sample notifications.
+func (c *amChecker) executeTemplates(ctx context.Context, top *yaml.Node, load func(template.Option) (*template.Template, error)) {
 	var parsed *texttemplate.Template
-	t, err := template.FromGlobs(globs, func(text *texttemplate.Template, _ *htmltemplate.Template) { parsed = text })
+	t, err := load(func(text *texttemplate.Template, _ *htmltemplate.Template) { parsed = text })
 	if err == nil {
 		c.sandbox, err = newSandbox(ctx, texttemplate.FuncMap(template.DefaultFuncs), parsed.Templates())
 	}
@@ -105,7 +108,7 @@ func (c *amChecker) executeTemplates(ctx context.Context, top *yaml.Node, globs 
 	}
 
 	yamlnode.Walk(receivers, yaml.ScalarNode, "receivers", "", func(n *yaml.Node, path, key string) {
-		if !strings.Contains(n.Value, "{{") || slices.Contains(literalSecretKeys, key) {
+		if !isTemplate(n, key) {
 			return
 		}
 		execute := t.ExecuteTextString
@@ -117,7 +120,7 @@ func (c *amChecker) executeTemplates(ctx context.Context, top *yaml.Node, globs 
 				return
 			}
 			if _, err := execute(n.Value, s.data); err != nil {
-				c.addProblem(n, path, "the template fails with %s: %s", s.name, trimTemplateError(err))
+				c.suspects.addProblem(n, path, "the template fails with %s: %s", s.name, trimTemplateError(err))
 				return
 			}
 		}

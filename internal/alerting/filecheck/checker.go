@@ -86,6 +86,10 @@ func (c *checker) err() error {
 	if len(c.problems) == 0 {
 		return nil
 	}
+	return c.sorted()
+}
+
+func (c *checker) sorted() config.Problems {
 	slices.SortStableFunc(c.problems, func(a, b config.Problem) int {
 		return cmp.Or(cmp.Compare(a.Origin.Line, b.Origin.Line), cmp.Compare(a.Origin.Column, b.Origin.Column))
 	})

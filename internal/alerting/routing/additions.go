@@ -15,7 +15,7 @@ import (
 // bundledAlertMatchers matches only the alerts from the bundled rules.
 var bundledAlertMatchers = []string{`alertname =~ "Etcd.+"`, `origin =~ "` + strings.Join(rulefile.Names, "|") + `"`}
 
-// namePrefix is prepended to receiver names and YAML anchors, so that they do not clash with those in the user's file.
+// namePrefix is prepended to the names of receivers, time intervals and YAML anchors, so that they do not clash with those in the user's file.
 const namePrefix = "etcd-"
 
 const additionsHeader = `# What an existing Alertmanager needs for etcd-monitor's alerts. Add each entry to the list of
@@ -43,24 +43,58 @@ func (d *Delivery) Additions(templates string) ([]byte, error) {
 			n.Value = namePrefix + n.Value
 		case n.Anchor != "":
 			n.Anchor = namePrefix + n.Anchor
-		case yamlnode.Text(n, "receiver") != "":
-			yamlnode.Set(n, "receiver", namePrefix+yamlnode.Text(n, "receiver"))
 		}
 	})
+	prefixReferences(route)
 
 	for _, receiver := range yamlnode.Items(yamlnode.Get(top, "receivers")) {
-		yamlnode.Set(receiver, "name", namePrefix+yamlnode.Text(receiver, "name"))
-		for _, email := range yamlnode.Items(yamlnode.Get(receiver, "email_configs")) {
-			yamlnode.Set(email, "require_tls", true) // Set explicitly, as the user's global section may turn it off.
+		if !slices.Contains(d.customReceivers, yamlnode.Text(receiver, "name")) {
+			detachFromGlobal(receiver, yamlnode.Get(top, "global"))
 		}
-		inheritGlobal(yamlnode.Get(top, "global"), "smtp_", yamlnode.Get(receiver, "email_configs"))
-		inheritGlobal(yamlnode.Get(top, "global"), "slack_", yamlnode.Get(receiver, "slack_configs"))
+		prefixName(receiver, "name")
 	}
 
 	additions := yamlnode.Mapping("route", yamlnode.Mapping("routes", yamlnode.Sequence(route)), "receivers", yamlnode.Get(top, "receivers"),
 		"inhibit_rules", yamlnode.Get(top, "inhibit_rules"), "templates", yamlnode.List(templates))
+	if intervals := yamlnode.Get(top, "time_intervals"); intervals != nil {
+		for _, interval := range intervals.Content {
+			prefixName(interval, "name")
+		}
+		yamlnode.Set(additions, "time_intervals", intervals)
+	}
+
 	additions.HeadComment = withRequirements(additionsHeader, d.Requirements)
 	return yamlnode.Dump(additions)
+}
+
+// prefixReferences prefixes the receivers and time intervals in a tree of routes. It does not follow aliases, so
+// that shared routes are prefixed once.
+func prefixReferences(route *yaml.Node) {
+	prefixName(route, "receiver")
+	for _, name := range slices.Concat(intervalsOf(route)) {
+		name.SetString(namePrefix + name.Value)
+	}
+
+	if i := yamlnode.Index(route, "routes"); i >= 0 {
+		for _, child := range route.Content[i+1].Content {
+			prefixReferences(child)
+		}
+	}
+}
+
+func prefixName(n *yaml.Node, key string) {
+	if name := yamlnode.Text(n, key); name != "" {
+		yamlnode.Set(n, key, namePrefix+name)
+	}
+}
+
+// detachFromGlobal makes a bundled receiver independent of the global section in the user's file.
+func detachFromGlobal(receiver, global *yaml.Node) {
+	for _, email := range yamlnode.Items(yamlnode.Get(receiver, "email_configs")) {
+		yamlnode.Set(email, "require_tls", true) // Set explicitly, as the user's global section may turn it off.
+	}
+	inheritGlobal(global, "smtp_", yamlnode.Get(receiver, "email_configs"))
+	inheritGlobal(global, "slack_", yamlnode.Get(receiver, "slack_configs"))
 }
 
 // Mutes is like Additions, but for users who deliver the bundled alerts with their own routes and receivers.

@@ -22,25 +22,34 @@ func (r *renderer) addNoPagingRoutes() {
 	var routes []*yaml.Node
 	for _, route := range list.Content {
 		severity := severityOf(route)
-		reachesPagerDuty := severity != "" && slices.Contains(config.ChannelsFor(r.alerts, severity), "pagerduty")
-		if severity == "critical" || reachesPagerDuty {
+		if severity == "critical" || severity != "" && r.canPage(config.ChannelsFor(r.alerts, severity)...) {
 			routes = append(routes, r.noPagingCopy(route, severity))
 		}
 		routes = append(routes, route)
 	}
 
-	if r.catchAllChannel() == "pagerduty" {
-		leaves := channelRoutes(config.NoPagingChannelsFor(r.alerts, "warning"))
+	if r.canPage(r.catchAllChannel()) {
+		leaves := r.noPagingLeaves("")
 		routes = append(routes, yamlnode.Mapping("matchers", r.noPagingMatchers(), "routes", yamlnode.Sequence(leaves...)))
 	}
 	list.Content = routes
+}
+
+// canPage reports whether an alert for these channels can reach PagerDuty, either directly or by a custom route.
+func (r *renderer) canPage(channels ...string) bool {
+	return slices.Contains(channels, "pagerduty") || slices.Contains(config.CustomRoutesOf(r.alerts).Used, "pagerduty")
+}
+
+// noPagingLeaves returns the routes that deliver a severity for these clusters. "" stands for any other severity.
+func (r *renderer) noPagingLeaves(severity string) []*yaml.Node {
+	return withoutPagerDuty(r.leaves(config.NoPagingChannelsFor(r.alerts, severity)), "")
 }
 
 // noPagingCopy returns a severity's route for the clusters that do not page, with the same grouping and timing.
 func (r *renderer) noPagingCopy(original *yaml.Node, severity string) *yaml.Node {
 	route := narrowedCopy(original, r.noPagingMatchers(), "-no-paging")
 	route.HeadComment = "# The clusters in alerts.no_paging."
-	setRouteChannels(route, config.NoPagingChannelsFor(r.alerts, severity))
+	setLeaves(route, r.noPagingLeaves(severity))
 	return route
 }
 

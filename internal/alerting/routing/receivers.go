@@ -11,7 +11,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// configureReceivers removes the receivers of disabled channels and fills in the settings of the rest. In the bundled
+// configureReceivers removes the receivers of disabled or replaced channels and fills in the settings of the rest. In the bundled
 // file, "webhook" points to etcd-monitor itself, whereas alerts.webhook in the user's configuration points to
 // a third-party service.
 func (r *renderer) configureReceivers() {
@@ -29,7 +29,7 @@ func (r *renderer) configureReceivers() {
 		case "webhook":
 			kept = append(kept, r.webhookReceivers(n)...)
 		default:
-			if r.alerts.Enabled(name) {
+			if config.UsesBundledReceiver(r.alerts, name) {
 				r.configureReceiver(name, n)
 				kept = append(kept, n)
 			}
@@ -62,19 +62,19 @@ func (r *renderer) configureReceiver(name string, n *yaml.Node) {
 // webhookReceivers creates the receivers for the webhook and console channels by copying the bundled webhook receiver.
 func (r *renderer) webhookReceivers(bundled *yaml.Node) []*yaml.Node {
 	var made []*yaml.Node
-	if w := r.alerts.Webhook; w.Enabled {
+	if config.UsesBundledReceiver(r.alerts, "webhook") {
 		n := yamlnode.Clone(bundled)
 		c := yamlnode.Items(yamlnode.Get(n, "webhook_configs"))[0]
 		yamlnode.Drop(c, "url", "http_config")
 		c.HeadComment, c.Content[0].HeadComment = "", ""
-		yamlnode.Set(c, "url_file", r.secretFile("", "alerts.webhook.url", "webhook_url", w.URL))
+		yamlnode.Set(c, "url_file", r.secretFile("", "alerts.webhook.url", "webhook_url", r.alerts.Webhook.URL))
 		if h := r.headers(); len(h.Content) > 0 {
 			yamlnode.Set(c, "http_config", h)
 		}
 		made = append(made, n)
 	}
 
-	if r.alerts.Console.Enabled {
+	if config.UsesBundledReceiver(r.alerts, "console") {
 		n := yamlnode.Clone(bundled)
 		yamlnode.Set(n, "name", "console")
 		c := yamlnode.Items(yamlnode.Get(n, "webhook_configs"))[0]

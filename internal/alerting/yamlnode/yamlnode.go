@@ -107,6 +107,15 @@ func Text(n *yaml.Node, key string) string {
 	return ""
 }
 
+// Bool reads a node as Prometheus and Alertmanager do, whose YAML library also takes words such as "yes" for booleans.
+func Bool(n *yaml.Node) (value, ok bool) {
+	if n == nil || n.Kind != yaml.ScalarNode || n.Style != 0 {
+		return false, false
+	}
+	err := n.Decode(&value)
+	return value, err == nil
+}
+
 // Set sets a key in a mapping. value is a node, a string or a bool.
 func Set(n *yaml.Node, key string, value any) {
 	v := Of(value)
@@ -158,6 +167,18 @@ func Clone(n *yaml.Node) *yaml.Node {
 	c.Content = make([]*yaml.Node, len(n.Content))
 	for i, e := range n.Content {
 		c.Content[i] = Clone(e)
+	}
+	return &c
+}
+
+// Expand returns a deep copy of a node in which each alias is replaced by its target. The copy has no anchors or
+// comments, so it can be repeated in any document.
+func Expand(n *yaml.Node) *yaml.Node {
+	c := *Follow(n)
+	c.Anchor, c.HeadComment, c.LineComment, c.FootComment = "", "", "", ""
+	c.Content = slices.Clone(c.Content)
+	for i, e := range c.Content {
+		c.Content[i] = Expand(e)
 	}
 	return &c
 }

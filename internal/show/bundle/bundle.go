@@ -73,11 +73,11 @@ func (b Bundle) ruleFiles() ([]File, error) {
 	return files, nil
 }
 
-// HasChannels reports whether a notification channel for alerts is configured. The console does not count,
+// HasChannels reports whether a notification channel or a route for alerts is configured. The console does not count,
 // because it is on by default and notifies nobody.
 func (b Bundle) HasChannels() bool {
 	a := b.Config.Alerts()
-	return a.Email.Enabled || a.Slack.Enabled || a.PagerDuty.Enabled || a.Webhook.Enabled
+	return a.Email.Enabled || a.Slack.Enabled || a.PagerDuty.Enabled || a.Webhook.Enabled || b.Config.CustomRoutesFile() != ""
 }
 
 func (b Bundle) alertmanagerAdditions() ([]byte, error) {

@@ -47,7 +47,7 @@ var owners = []owner{
 	{library: "github.com/prometheus/client_model", packages: "collector internal/testsupport/etcdtest", instead: "what collector exports, or a test"},
 	{library: "github.com/prometheus/prometheus", packages: "internal/base/promql", instead: "internal/base/promql"},
 	{library: "github.com/prometheus/exporter-toolkit", packages: "internal/httpserver cmd/etcd-monitor", instead: "internal/httpserver"},
-	{library: "github.com/prometheus/alertmanager", packages: "internal/alerting/filecheck internal/promcheck", instead: "rules"},
+	{library: "github.com/prometheus/alertmanager", packages: "internal/alerting/filecheck internal/alerting/routing internal/promcheck", instead: "rules"},
 	{library: "github.com/prometheus/alertmanager/api/v2", packages: "internal/show/alert", instead: "internal/show/alert"},
 	{library: "github.com/yuin/goldmark", packages: "internal/show/api/page", instead: "the page, which shows runbooks"},
 	{library: "github.com/minio/minio-go", packages: "internal/keep/backup/objectstore internal/keep/backup/objectstore/access", instead: "a backup.Backend"},

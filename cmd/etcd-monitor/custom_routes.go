@@ -1,0 +1,68 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"slices"
+
+	amrouting "github.com/etcd-monitor/etcd-monitor/internal/alerting/routing"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/rules"
+)
+
+// withCustomRoutes reads alerts.custom_routes_file, if that is set. It returns the warnings about that file, and
+// those about the configuration that had to wait for it.
+func withCustomRoutes(c *config.File) (*config.File, []config.Warning, error) {
+	templates, err := rules.Templates()
+	if err != nil {
+		return nil, nil, err
+	}
+
+	completed, warnings, err := amrouting.LoadCustomRoutes(c, templates)
+	if err != nil {
+		return nil, nil, err
+	}
+	postponed := completed.Ignored()[len(c.Ignored()):]
+	return completed, slices.Concat(postponed, warnings), nil
+}
+
+// loadWithRoutes is like loadAndWarn, for the commands that render the routes.
+func (s *settings) loadWithRoutes(ctx context.Context, stderr io.Writer, sections ...string) (*config.File, error) {
+	c, err := s.loadAndWarn(ctx, stderr, sections...)
+	if err != nil {
+		return nil, err
+	}
+
+	c, warnings, err := withCustomRoutes(c)
+	s.Print(stderr, warnings)
+	return c, err
+}
+
+// loadForRules is like loadAndWarn, for the commands that render or check the rules. They need the custom routes
+// only without helper alerts, when a receiver decides whether the watchdog alert is kept.
+func (s *settings) loadForRules(ctx context.Context, stderr io.Writer) (*config.File, error) {
+	c, err := s.loadAndWarn(ctx, stderr, "prometheus")
+	if err != nil || c.HelperAlerts() || c.WatchdogHasReceiver() {
+		return c, err
+	}
+
+	c, _, err = withCustomRoutes(c)
+	return c, err
+}
+
+// checkCustomRoutes is like withCustomRoutes, but accepts that the exporter's host does not have the file.
+func checkCustomRoutes(c *config.File) (*config.File, []config.Warning, error) {
+	file := c.CustomRoutesFile()
+	if _, err := os.Stat(file); file == "" || !errors.Is(err, fs.ErrNotExist) {
+		return withCustomRoutes(c)
+	}
+
+	missing := config.Warning{
+		Origin:  config.Origin{Source: config.InFile, Name: file},
+		Message: "file not found, so the routes were not checked: render needs alerts.custom_routes_file, but serve does not",
+	}
+	return c, []config.Warning{missing}, nil
+}

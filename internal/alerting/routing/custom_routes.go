@@ -1,0 +1,121 @@
+package routing
+
+import (
+	"cmp"
+	"slices"
+
+	"go.yaml.in/yaml/v4"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/alerting/filecheck"
+	"github.com/etcd-monitor/etcd-monitor/internal/alerting/yamlnode"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// LoadCustomRoutes returns the configuration with the content of alerts.custom_routes_file, and the warnings about
+// that file. Its receivers may use the given template files.
+func LoadCustomRoutes(c *config.File, templates map[string][]byte) (*config.File, []config.Warning, error) {
+	file := c.CustomRoutesFile()
+	if file == "" {
+		return c, nil, nil
+	}
+
+	routes, doubts, err := filecheck.CustomRoutes(file, c.Alerts(), templates)
+	if err != nil {
+		return nil, nil, err
+	}
+	if c, err = c.WithCustomRoutes(routes); err != nil {
+		return nil, nil, err
+	}
+
+	var warnings []config.Warning
+	for _, doubt := range doubts {
+		warnings = append(warnings, config.Warning(doubt))
+	}
+	return c, append(warnings, lostPageWarnings(c)...), nil
+}
+
+// customList returns a copy of one of the lists in the file of custom routes.
+func customList(a config.Alerts, key string) []*yaml.Node {
+	list := yamlnode.Get(config.CustomRoutesOf(a).Top, key)
+	if list == nil {
+		return nil
+	}
+	return yamlnode.Clone(list).Content
+}
+
+// addCustomDefinitions adds the site's receivers and time intervals. It runs after all edits of the bundled
+// entries, so that the site's settings pass unchanged.
+func (r *renderer) addCustomDefinitions() {
+	receivers := yamlnode.Get(r.root, "receivers")
+	receivers.Content = append(receivers.Content, customList(r.alerts, "receivers")...)
+
+	if intervals := customList(r.alerts, "time_intervals"); len(intervals) > 0 {
+		yamlnode.Set(r.root, "time_intervals", yamlnode.Sequence(intervals...))
+	}
+}
+
+// addCustomCatchAll lets the site's routes see the alerts that have no known severity. The catch-all channel gets
+// a route too, because an alert that goes on with `continue` does not fall back to its parent.
+func (r *renderer) addCustomCatchAll() {
+	if len(customList(r.alerts, "routes")) == 0 {
+		return
+	}
+
+	route := yamlnode.Mapping("routes", yamlnode.Sequence(r.leaves([]string{r.catchAllChannel()})...))
+	route.HeadComment = "# The alerts of any other severity."
+	list := yamlnode.Get(yamlnode.Get(r.root, "route"), "routes")
+	list.Content = append(list.Content, route)
+}
+
+// leaves returns sibling routes that try the site's own routes, and then deliver to the given channels. As siblings,
+// they inherit the same grouping and timing, and `continue` leads from the former to the latter.
+func (r *renderer) leaves(channels []string) []*yaml.Node {
+	return append(customList(r.alerts, "routes"), channelRoutes(channels)...)
+}
+
+// withoutPagerDuty returns the routes for the clusters that do not page. Their alerts skip a route to PagerDuty,
+// but not its children with other receivers. It modifies the routes that it is given.
+func withoutPagerDuty(routes []*yaml.Node, inherited string) (kept []*yaml.Node) {
+	for _, route := range routes {
+		receiver := cmp.Or(yamlnode.Text(route, "receiver"), inherited)
+		children := withoutPagerDuty(childRoutes(route), receiver)
+
+		if receiver == "pagerduty" {
+			for _, child := range children {
+				kept = append(kept, adopt(child, route))
+			}
+			continue
+		}
+
+		yamlnode.Drop(route, "routes")
+		if len(children) > 0 {
+			yamlnode.Set(route, "routes", yamlnode.Sequence(children...))
+		}
+		kept = append(kept, route)
+	}
+	return kept
+}
+
+// inheritedKeys are the settings that a route takes from its parent.
+var inheritedKeys = []string{"group_by", "group_wait", "group_interval", "repeat_interval", "labels"}
+
+// adopt lets a route take its parent's place. If only the parent continues, the alert also tries the route's
+// siblings, because a second message is better than none.
+func adopt(route, parent *yaml.Node) *yaml.Node {
+	var conditions []string
+	for _, matcher := range slices.Concat(matchersOf(parent), matchersOf(route)) {
+		conditions = append(conditions, matcher.String())
+	}
+	yamlnode.Drop(route, "match", "match_re")
+	yamlnode.Set(route, "matchers", matchersNode(conditions...))
+
+	for _, key := range inheritedKeys {
+		if value := yamlnode.Get(parent, key); value != nil && yamlnode.Get(route, key) == nil {
+			yamlnode.Set(route, key, value)
+		}
+	}
+	if continues(parent) {
+		yamlnode.Set(route, "continue", true)
+	}
+	return route
+}

@@ -1,0 +1,62 @@
+package config
+
+import (
+	"slices"
+
+	"go.yaml.in/yaml/v4"
+)
+
+const customRoutesKey = "alerts.custom_routes_file"
+
+// CustomRoutes is the content of alerts.custom_routes_file. [Load] does not read that file, because the exporter
+// must start without it.
+type CustomRoutes struct {
+	// Top is the file's mapping, without aliases. It is nil if no file has been read, and must not be modified.
+	Top *yaml.Node
+	// Defined has the names of the file's receivers, and Used those of the receivers that its routes lead to.
+	Defined, Used []string
+}
+
+// CustomRoutesFile returns the name of the file with the site's own routes, or "" if there is none.
+func (f *File) CustomRoutesFile() string { return f.c.doc.filename(customRoutesKey) }
+
+// WithCustomRoutes returns the configuration with the site's own routes, after the checks that Load has had to
+// postpone. [File.Ignored] includes their warnings.
+func (f *File) WithCustomRoutes(routes CustomRoutes) (*File, error) {
+	d := *f.c.doc
+	d.warnings, d.ignored = slices.Clone(d.warnings), slices.Clone(d.ignored)
+	d.customRoutes = routes
+
+	d.checkRoutes()
+	if len(d.problems) > 0 {
+		return nil, sortProblems(d.problems)
+	}
+	d.warnRoutes()
+
+	completed := *f.c
+	completed.doc = &d
+	return &File{&completed}, nil
+}
+
+// CustomRoutesOf returns the site's own routes. It is a function because the methods of Alerts are public API.
+func CustomRoutesOf(a Alerts) CustomRoutes { return a.customRoutes }
+
+// UsesBundledReceiver reports whether a channel is enabled, and not replaced by a receiver of the site's.
+func UsesBundledReceiver(a Alerts, channel string) bool {
+	return a.Enabled(channel) && !slices.Contains(a.customRoutes.Defined, channel)
+}
+
+// channelsAreKnown is false until the custom routes have been read, because their receivers can enable channels.
+func (d *document) channelsAreKnown() bool {
+	return !d.hasValue(customRoutesKey) || d.customRoutes.Top != nil
+}
+
+// warnReplacedChannels warns about channels that are configured twice.
+func (d *document) warnReplacedChannels() {
+	for _, channel := range Channels {
+		path := "alerts." + channel + ".enabled"
+		if slices.Contains(d.customRoutes.Defined, channel) && d.channelEnabled(channel) && d.isExplicit(path) {
+			d.warnNoEffect(d.settings[path].origin, path, "the receiver %s in %s replaces the one that this section configures", channel, customRoutesKey)
+		}
+	}
+}
