@@ -281,6 +281,7 @@ func (m *monitor) view(v cluster.Verdict) View {
 	if view.Cause != nil {
 		view.Health = view.Health.With(check.CauseFindings(view.Cause, now)...)
 	}
+	view.Health = m.causes.addCrashLoops(view.Health, &v, now)
 	view.Health = m.throttling.addFindings(view.Health)
 
 	if finished, _ := m.store.Latest(); finished.Start.Equal(v.Start) {

@@ -1,6 +1,6 @@
 package fleet
 
-// This file gives the cause tracker what it needs to attribute an election to a restart.
+// This file tracks the members' restarts, to find crash loops and to attribute an election to a restart.
 
 import (
 	"slices"
@@ -8,6 +8,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/cause"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
 // restartHistory holds the recent restarts of one member.
@@ -41,6 +42,24 @@ func (h *restartHistory) record(baseline, d cluster.Digest) bool {
 // noticedSince reports whether a restart was noticed at or after the given time.
 func (h *restartHistory) noticedSince(t time.Time) bool {
 	return len(h.noticed) > 0 && !h.noticed[len(h.noticed)-1].Before(t)
+}
+
+// addCrashLoops returns the health with a finding for each member that keeps restarting.
+func (c *causeTracker) addCrashLoops(h check.Health, v *cluster.Verdict, now time.Time) check.Health {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	restarts := map[string][]time.Time{}
+	for i := range v.Members {
+		if a := c.byMember[v.Members[i].ID]; a != nil && len(a.restarts.noticed) > 0 {
+			restarts[v.Members[i].Label] = a.restarts.noticed
+		}
+	}
+
+	if found := check.RestartFindings(restarts, now); len(found) > 0 {
+		return h.With(found...)
+	}
+	return h
 }
 
 // succession remembers which member was the leader before the last election.

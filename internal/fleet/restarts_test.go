@@ -7,6 +7,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/cause"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
 // Leadership passes from a to b in the third interval, while one member's metrics are missing.
@@ -57,6 +58,14 @@ func TestOnlyRestartOfLeaderExplainsElection(t *testing.T) {
 
 		if got == nil || got.Findings[0].Kind != test.kind || !strings.Contains(got.Findings[0].Text, test.text) {
 			t.Errorf("%s: got %+v, want %s with %q", name, got, test.kind, test.text)
+		}
+
+		v := &cluster.Verdict{Members: []cluster.Member{{ID: test.member, Label: labels[test.member]}}}
+		if found := tracker.addCrashLoops(check.Health{}, v, now).Findings; (len(found) > 0) != test.loops {
+			t.Errorf("%s: the crash loops are %+v", name, found)
+		}
+		if found := tracker.addCrashLoops(check.Health{}, v, now.Add(time.Hour)).Findings; len(found) > 0 {
+			t.Errorf("%s: an hour later, the crash loops are %+v", name, found)
 		}
 	}
 }

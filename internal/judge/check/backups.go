@@ -40,7 +40,7 @@ var backups = subject{name: Backup, detectors: []func(*detectorRun){findMissingB
 	{
 		ID: SnapshotNeverTaken, Meaning: "The backup location contains no backup of this cluster.",
 		Needs: []Source{BackupFiles}, Alert: "EtcdSnapshotNeverTaken",
-		Steps: fixedStep("The runbook explains how to take a backup, and why an existing one may not be found:", showRunbook+"EtcdSnapshotNeverTaken"),
+		Steps: fixedStep("The runbook explains how to take a backup, and why an existing one may not be found:", RunbookCommand("EtcdSnapshotNeverTaken")),
 	},
 	{
 		ID: SnapshotTooOld, Meaning: "The newest backup is older than the limit.", Needs: []Source{BackupFiles},

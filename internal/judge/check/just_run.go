@@ -21,7 +21,7 @@ func (s *Situation) withoutDiagnoseStep(steps []display.Step, c *Check) []displa
 
 	steps = slices.DeleteFunc(slices.Clone(steps), asks)
 	if len(steps) == 0 {
-		return singleStep("Follow the runbook:", showRunbook+RunbookName(c.Runbook))
+		return singleStep("Follow the runbook:", RunbookCommand(RunbookName(c.Runbook)))
 	}
 	return steps
 }

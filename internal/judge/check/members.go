@@ -62,7 +62,7 @@ var members = subject{name: Members, detectors: []func(*detectorRun){eachMember(
 		ID: Learner, Meaning: "A member is a learner.", Needs: []Source{ClientAPI}, Alert: "EtcdLearnerStuck", Kinds: []string{"learner_stuck"},
 		Limits: fmt.Sprintf("A learner has caught up if it is at most %d raft entries behind.", cluster.MaxCaughtUpLag), Steps: promoteIfCaughtUp,
 	},
-	ruleOnlyCheck("member_restarting", "EtcdMemberRestarting", "A member keeps restarting."),
+	memberRestarting,
 	ruleOnlyCheck("membership_changed", "EtcdMembershipChanged", "A member was added, removed or promoted."),
 	ruleOnlyCheck("revision_lag", "EtcdRevisionLag", "A member is falling behind the others."),
 	ruleOnlyCheck("file_descriptors_near_limit", "EtcdFileDescriptorsNearLimit", "A member is running out of file descriptors."),
@@ -285,7 +285,7 @@ func promoteIfCaughtUp(s *Situation, f Finding) []display.Step {
 		return singleStep("It is not known how far behind "+m.Label+" is. This command promotes it if it has caught up:", promote)
 	case lag > cluster.MaxCaughtUpLag:
 		return singleStep(fmt.Sprintf("Member %s is %d entries behind. If the lag does not shrink, follow the runbook:",
-			m.Label, lag), showRunbook+"EtcdLearnerStuck")
+			m.Label, lag), RunbookCommand("EtcdLearnerStuck"))
 	}
 	return singleStep("Member "+m.Label+" has caught up. Unless it is meant to stay a learner, promote it:", promote)
 }

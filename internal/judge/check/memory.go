@@ -66,6 +66,6 @@ func reduceMemoryUse(s *Situation, f Finding) []display.Step {
 
 	return []display.Step{
 		display.Do("If clients write large values to " + f.Member + ", neither compaction nor defragmentation frees the memory. " + raftLog),
-		display.Do("For large reads and watchers, follow the runbook:", showRunbook+"EtcdMemoryHigh"),
+		display.Do("For large reads and watchers, follow the runbook:", RunbookCommand("EtcdMemoryHigh")),
 	}
 }

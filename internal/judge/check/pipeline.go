@@ -3,6 +3,7 @@ package check
 import (
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -25,6 +26,7 @@ type Diagnosis struct {
 	NextFailure string           // what one more failure would mean
 	Tolerance   cluster.Opt[int] // how many more voting members can fail
 	LogNotes    []string         // which logs were left out, and why
+	Site        platform.Site    // how the members are installed
 }
 
 // Diagnose is the pipeline from the members' health, as [Assess] found it, to a report. Each stage that adds
@@ -55,5 +57,6 @@ func Diagnose(health Health, s Situation, asked Inquiry) Diagnosis {
 		NextFailure: health.NextFailure(&e.Verdict),
 		Tolerance:   health.tolerance(&e.Verdict),
 		LogNotes:    notes,
+		Site:        s.platform(),
 	}
 }

@@ -51,7 +51,7 @@ func Advise(findings []Finding, s Situation) []Finding {
 		case c.Steps != nil:
 			f.Steps = append(f.Steps, s.withoutDiagnoseStep(c.Steps(&s, f), c)...)
 		case name != "":
-			f.Steps = singleStep("Follow the runbook:", showRunbook+name)
+			f.Steps = singleStep("Follow the runbook:", RunbookCommand(name))
 		}
 
 		for j := range f.Steps {
@@ -76,7 +76,8 @@ func (s *Situation) lacksQuorum(member string) bool {
 	return cutOff || s.has(QuorumLost, Unreachable)
 }
 
-const showRunbook = "etcd-monitor render runbook "
+// RunbookCommand returns the command that prints the named runbook.
+func RunbookCommand(name string) string { return "etcd-monitor render runbook " + name }
 
 // Plan combines the steps of all findings without duplicates, with the root cause's steps first and the
 // runbooks last. The findings must come from Advise.
@@ -94,8 +95,8 @@ func Plan(findings []Finding) []display.Step {
 		steps, caveat = withSteps(steps, f.Steps), cmp.Or(caveat, f.caveat)
 
 		name := RunbookName(cmp.Or(f.advisedAs, f.ID).Check().Runbook)
-		if name != "" && !f.Remark && !f.awaitedQuorum && !slices.Contains(runbooks, showRunbook+name) {
-			runbooks = append(runbooks, showRunbook+name)
+		if name != "" && !f.Remark && !f.awaitedQuorum && !slices.Contains(runbooks, RunbookCommand(name)) {
+			runbooks = append(runbooks, RunbookCommand(name))
 		}
 	}
 

@@ -146,6 +146,7 @@ type Cluster struct {
 	fleet.View
 
 	slowProbes []check.SlowProbes
+	restarts   map[string][]time.Time
 }
 
 // Of returns a cluster with the given members.
@@ -250,12 +251,24 @@ func (c Cluster) WithSlownessCause(ago time.Duration, kind cause.Kind, member, t
 	return c
 }
 
+// WithRestarts returns a copy of the cluster in which a member has just restarted as often as it is named.
+func (c Cluster) WithRestarts(members ...string) Cluster {
+	c.restarts = map[string][]time.Time{}
+	for _, member := range members {
+		c.restarts[member] = append(c.restarts[member], Now.Add(-time.Minute))
+	}
+	return c
+}
+
 // CheckedView runs the health checks on the cluster, as package fleet does, and returns its view with the Health
 // field set.
 func (c Cluster) CheckedView() fleet.View {
 	c.Health = check.Assess(c.Evidence(Now))
 	if c.Cause != nil {
 		c.Health = c.Health.With(check.CauseFindings(c.Cause, Now)...)
+	}
+	if found := check.RestartFindings(c.restarts, Now); len(found) > 0 {
+		c.Health = c.Health.With(found...)
 	}
 	if found := check.ThrottlingFindings(c.slowProbes); len(found) > 0 {
 		c.Health = c.Health.With(found...)

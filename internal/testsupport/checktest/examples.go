@@ -54,6 +54,7 @@ var Examples = []Example{
 	{check.MemberUnconfirmed, Of(Healthy, Healthy, ReadTimesOut(5*time.Second)), "Member m3 is responding but cannot serve linearizable reads."},
 	{check.MemberUnconfirmed, Of(Healthy, Healthy, ReadTimesOut(time.Second)), "it is not known whether it can serve linearizable reads"},
 	{check.Learner, Of(Healthy, Healthy, Healthy, Learner), "Member m4 is a learner."},
+	{check.MemberRestarting, ThreeHealthy().WithRestarts("m3", "m3", "m3"), "Member m3 keeps restarting"},
 
 	{check.ClientsLockedOut, Of(Healthy).WithNewConnections(cluster.ReasonTLSClientCertRejected), "No voting member is accepting new connections"},
 	{check.ConnectionsFailing, ThreeHealthy().WithNewConnections("", cluster.ReasonTimeout, ""), "New connections to member m2 are failing."},
