@@ -1,8 +1,8 @@
 package diagnose
 
 // This file adds the findings and events of a running exporter to the report, because an alert is usually
-// about something that a few seconds of observation would miss. They affect neither the health nor the next
-// steps.
+// about something that a few seconds of observation would miss. They affect neither the health nor the report's
+// own steps; followup.go adds theirs.
 
 import (
 	"cmp"
@@ -69,7 +69,9 @@ func (r *Report) AddExporter(seen Exporter) {
 
 	known := slices.Concat(r.Findings, facts)
 	for _, f := range seen.Findings {
-		informative := f.Severity != cluster.SeverityUnknown && f.ID.Check().Subject != check.Versions
+		// Of the gaps in the exporter's own view, only an unknown quorum raises an alert.
+		mereGap := f.Severity == cluster.SeverityUnknown && f.ID != check.QuorumUnknown
+		informative := !mereGap && f.ID.Check().Subject != check.Versions
 		answered := indexOfAnswer(known, f.asFinding()) >= 0
 		if informative && !answered && !slices.ContainsFunc(r.Findings, f.coveredBy) {
 			r.Exporter.Findings = append(r.Exporter.Findings, f)
@@ -147,7 +149,7 @@ func (r *Report) exporterCaution() string {
 	if groups := groupEvents(e.Events); len(groups) > 0 && groups[0].Severity.Compare(worst.Severity) < 0 {
 		return "The exporter saw this at " + groups[0].sentence(now)
 	}
-	if worst.Severity == cluster.Warning {
+	if worst.Severity != cluster.Info {
 		return r.cautionAbout(worst)
 	}
 
@@ -208,5 +210,7 @@ func (r Report) exporterSection() display.Section {
 	case len(s.Items) == 0:
 		s.Items = []display.Item{{Text: "It has no other findings, and has recorded no changes in the last hour."}}
 	}
+
+	s.Items = append(s.Items, display.Steps(r.followUp())...)
 	return s
 }

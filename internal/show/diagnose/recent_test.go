@@ -8,7 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/cause"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
@@ -124,5 +126,30 @@ func TestClearingOneAlarmDoesNotEndAnother(t *testing.T) {
 	})
 	if len(groups) != 2 || groups[0].Subject != cluster.Corrupt || groups[0].end != nil || groups[1].end == nil {
 		t.Errorf("got %+v", groups)
+	}
+}
+
+func TestPastFaultsLeadToLogOfTheirMembers(t *testing.T) {
+	outage := []ExporterEvent{
+		{Time: checktest.Now, Type: store.MemberUp, Severity: cluster.Info, Member: "m3"},
+		{Time: checktest.Now, Type: store.MemberDown, Severity: cluster.Warning, Member: "m3"},
+	}
+	election := []ExporterEvent{{Time: checktest.Now, Type: store.LeaderChanged, Severity: cluster.Info, Member: "m2"}}
+
+	for name, c := range map[string]struct {
+		events         []ExporterEvent
+		want, unwanted string
+	}{
+		"one restart":  {events: outage, want: "log of m3, on its host:\n    journalctl -u k3s", unwanted: "EtcdMemberRestarting"},
+		"a crash loop": {events: slices.Repeat(outage, 3), want: "render runbook EtcdMemberRestarting", unwanted: "m2, on"},
+		"one election": {events: election, want: "render runbook ALERT", unwanted: "journalctl"},
+		"elections":    {events: slices.Repeat(election, 3), want: "log of the members, on their hosts", unwanted: "EtcdMemberRestarting"},
+	} {
+		r := New(Input{View: checktest.ThreeHealthy().CheckedView(), Config: config.Cluster{Site: platform.Site{Name: platform.K3s}}, Now: checktest.Now})
+		r.AddExporter(Exporter{Events: c.events})
+
+		if out := textOf(t, r); !strings.Contains(out, c.want) || strings.Contains(out, c.unwanted) || len(r.Next) > 0 {
+			t.Errorf("%s: want %q without %q, and no steps in JSON:\n%s", name, c.want, c.unwanted, out)
+		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
@@ -76,6 +77,7 @@ type Report struct {
 	Exporter        *Exporter `json:"exporter,omitempty"`
 
 	starts map[string]time.Time // when each member's process started, by label
+	site   platform.Site
 }
 
 // Unreachable is an endpoint that did not answer, with the reason.
@@ -131,7 +133,7 @@ func New(in Input) Report {
 	r.Findings, r.LogNotes = d.Findings, d.LogNotes
 	r.Causes, r.Versions = CausesOf(v, r.Findings), VersionsOf(r.Findings)
 	r.fillDerivedLists()
-	r.starts = startTimes(e)
+	r.starts, r.site = startTimes(e), d.Site
 
 	for i := range v.Verdict.Members {
 		m := &v.Verdict.Members[i]
