@@ -1126,7 +1126,7 @@ groups:
             Defragmenting {{ $labels.member }} in {{ $labels.cluster }} would free {{ $value | humanize1024 }}B, which
             counts towards the quota until then.
           resolved: 'Much of the database on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was free space.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: etcd-monitor ctl defrag --dry-run --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
@@ -1509,8 +1509,8 @@ groups:
           description: >-
             There are backups of {{ $labels.cluster }}, but none of the recent ones is known to have passed a test restore.
           resolved: 'etcd cluster {{ $labels.cluster }} had no recent backup that was known to have passed a test restore.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
-          run_on: the exporter's host, as root
+          command: etcd-monitor render runbook EtcdSnapshotUnproven
+          run_on: the exporter's host
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotUnproven.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -2470,8 +2470,8 @@ groups:
             {{ $labels.member }} in {{ $labels.cluster }} is using {{ $value | printf "%.3g" | humanizePercentage }} of its
             file descriptors. At 100%, it will reject connections and be unable to open its write-ahead log.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was running out of file descriptors.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
-          run_on: the exporter's host, as root
+          command: etcd-monitor render runbook EtcdFileDescriptorsNearLimit
+          run_on: the exporter's host
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFileDescriptorsNearLimit.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -2691,8 +2691,8 @@ groups:
             {{- else if eq $labels.slo "error_rate" }}{{ .Value | humanizePercentage }}
             {{- else }}{{ .Value | printf "%.0f" }} operations per second{{ end }}{{ end }}.
           resolved: 'A {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} missed its {{ $labels.slo }} objective.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
-          run_on: the exporter's host, as root
+          command: etcd-monitor render runbook EtcdBenchmarkSLOViolated
+          run_on: the exporter's host
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkSLOViolated.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -3092,7 +3092,7 @@ groups:
             The {{ $labels.collector }} collector is failing for {{ $labels.cluster }}. Alerts that need its metrics cannot
             fire.
           resolved: 'The {{ $labels.collector }} collector in etcd-monitor was failing for etcd cluster {{ $labels.cluster }}.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: journalctl -u etcd-monitor | grep 'collector failed' | tail -3
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
@@ -3274,8 +3274,8 @@ groups:
             The conditions of the {{ $labels.policy }} policy are met for {{ $labels.cluster }}. The cluster's status page shows
             the steps and the command that runs them.
           resolved: 'The {{ $labels.policy }} remediation policy proposed a remedy for etcd cluster {{ $labels.cluster }}.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
-          run_on: the exporter's host, as root
+          command: curl -fsSG http://localhost:8080/api/v1/events -d type=remedy_proposed -d format=csv -d 'cluster={{ $labels.cluster | urlquery }}'
+          run_on: the exporter's host, with https and a login if the exporter requires them
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRemedyProposed.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -3290,8 +3290,8 @@ groups:
             The last remedy that the {{ $labels.policy }} policy ran on {{ $labels.cluster }} failed. The cluster's status page
             shows why.
           resolved: 'The {{ $labels.policy }} remediation policy failed to repair etcd cluster {{ $labels.cluster }}.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
-          run_on: the exporter's host, as root
+          command: curl -fsSG http://localhost:8080/api/v1/events -d type=remedy_failed -d format=csv -d 'cluster={{ $labels.cluster | urlquery }}'
+          run_on: the exporter's host, with https and a login if the exporter requires them
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRemedyFailed.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 

@@ -80,7 +80,7 @@ groups:
           description: >-
             There are backups of {{ $labels.cluster }}, but none of the recent ones is known to have passed a test restore.
           resolved: 'etcd cluster {{ $labels.cluster }} had no recent backup that was known to have passed a test restore.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
-          run_on: the exporter's host, as root
+          command: etcd-monitor render runbook EtcdSnapshotUnproven
+          run_on: the exporter's host
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotUnproven.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}

@@ -54,8 +54,8 @@ groups:
             {{- else if eq $labels.slo "error_rate" }}{{ .Value | humanizePercentage }}
             {{- else }}{{ .Value | printf "%.0f" }} operations per second{{ end }}{{ end }}.
           resolved: 'A {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} missed its {{ $labels.slo }} objective.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
-          run_on: the exporter's host, as root
+          command: etcd-monitor render runbook EtcdBenchmarkSLOViolated
+          run_on: the exporter's host
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkSLOViolated.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 

@@ -71,8 +71,8 @@ groups:
             The conditions of the {{ $labels.policy }} policy are met for {{ $labels.cluster }}. The cluster's status page shows
             the steps and the command that runs them.
           resolved: 'The {{ $labels.policy }} remediation policy proposed a remedy for etcd cluster {{ $labels.cluster }}.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
-          run_on: the exporter's host, as root
+          command: curl -fsSG http://localhost:8080/api/v1/events -d type=remedy_proposed -d format=csv -d 'cluster={{ $labels.cluster | urlquery }}'
+          run_on: the exporter's host, with https and a login if the exporter requires them
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRemedyProposed.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
@@ -87,8 +87,8 @@ groups:
             The last remedy that the {{ $labels.policy }} policy ran on {{ $labels.cluster }} failed. The cluster's status page
             shows why.
           resolved: 'The {{ $labels.policy }} remediation policy failed to repair etcd cluster {{ $labels.cluster }}.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
-          run_on: the exporter's host, as root
+          command: curl -fsSG http://localhost:8080/api/v1/events -d type=remedy_failed -d format=csv -d 'cluster={{ $labels.cluster | urlquery }}'
+          run_on: the exporter's host, with https and a login if the exporter requires them
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRemedyFailed.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 

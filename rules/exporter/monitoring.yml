@@ -320,7 +320,7 @@ groups:
             The {{ $labels.collector }} collector is failing for {{ $labels.cluster }}. Alerts that need its metrics cannot
             fire.
           resolved: 'The {{ $labels.collector }} collector in etcd-monitor was failing for etcd cluster {{ $labels.cluster }}.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: journalctl -u etcd-monitor | grep 'collector failed' | tail -3
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}

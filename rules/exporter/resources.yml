@@ -18,8 +18,8 @@ groups:
             {{ $labels.member }} in {{ $labels.cluster }} is using {{ $value | printf "%.3g" | humanizePercentage }} of its
             file descriptors. At 100%, it will reject connections and be unable to open its write-ahead log.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was running out of file descriptors.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
-          run_on: the exporter's host, as root
+          command: etcd-monitor render runbook EtcdFileDescriptorsNearLimit
+          run_on: the exporter's host
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFileDescriptorsNearLimit.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 

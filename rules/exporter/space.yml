@@ -154,7 +154,7 @@ groups:
             Defragmenting {{ $labels.member }} in {{ $labels.cluster }} would free {{ $value | humanize1024 }}B, which
             counts towards the quota until then.
           resolved: 'Much of the database on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was free space.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: etcd-monitor ctl defrag --dry-run --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}

@@ -201,7 +201,7 @@ func (ctrl *Controller) finish(ctx context.Context, login config.Cluster, r *rem
 	}
 	event, change := r.outcome(ops.FailureMessage(err), now)
 	ctrl.Audit(change)
-	ctrl.Events.Add(event)
+	ctrl.publish(event)
 }
 
 // recordResult updates the tracker and the counters when a remedy ends, and reports whether there is an outcome

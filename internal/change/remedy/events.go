@@ -41,6 +41,9 @@ func (ctrl *Controller) publish(e store.Event) {
 		ctrl.Logger.Info("remedy proposed",
 			"cluster", e.Cluster, "policy", e.Data["policy"], "action", e.Data["action"], "held_back_by", e.Data["held_back_by"])
 	}
+	if e.Type == store.RemedyFailed {
+		ctrl.Logger.Warn("remedy failed", "cluster", e.Cluster, "policy", e.Data["policy"], "reason", e.Message)
+	}
 	if e.Type == store.LockLeftBehind {
 		ctrl.Logger.Warn("operation lock may be stale", "cluster", e.Cluster, "command", e.Data["command"])
 	}

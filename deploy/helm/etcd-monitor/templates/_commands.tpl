@@ -21,8 +21,8 @@
 {{- if hasPrefix "journalctl " $command }}
 {{- $command = replace "journalctl -u etcd-monitor" (print $logs " --tail=-1") $command | replace "=-1 | tail -" "=" }}
 {{- else if contains "/api/v1/events" $command }}
-{{- /* The image has no curl, and the log has the same events. */}}
-{{- $command = print $logs " --tail=-1 | grep revision" }}
+{{- /* The image has no curl. The log has the same events, under the first word of their type. */}}
+{{- $command = print $logs " --tail=-1 | grep " (regexFind "type=[a-z]+" $command | trimPrefix "type=") }}
 {{- else if hasPrefix "df " $command }}
 {{- /* The image contains only our own programs, so it has no df. */}}
 {{- $command = print $kubectl " get persistentvolumeclaims" }}
