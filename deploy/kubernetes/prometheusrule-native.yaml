@@ -876,7 +876,8 @@ spec:
         # etcd counts a request as slow if it takes more than 100 ms, including the up to four round
         # trips that a read waits for. If they take that long, only the slow requests that reads
         # cannot account for are counted. Health checks read without gRPC, so one a second is allowed
-        # for. EtcdServerPeerRoundTripSlow judges the distance itself.
+        # for. EtcdServerPeerRoundTripSlow judges the distance itself. A member that is starved of CPU
+        # time can look distant too, which the runbook states as a limit.
         - alert: EtcdServerSlowApplies
           expr: >-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(

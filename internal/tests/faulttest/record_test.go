@@ -62,6 +62,7 @@ func recorded() []*scenario {
 			name: "rolling reboot", fault: "the leader is away for 90 s, until each member has been", cluster: three(),
 			planned: true, inject: func(r *rig) { r.rebootLeaders(90 * time.Second) },
 		},
+		starvedFollower(),
 	}, scenarios()...)
 }
 
