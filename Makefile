@@ -192,7 +192,7 @@ rule-tools: # the programs that the tests of rules and dashboards run
 	@tools/npm.sh display || echo "*** NO LIBRARY OF GRAFANA: what dashboards show cannot be tested ***" >&2
 
 tools: rule-tools etcd-versions # the programs that tests run
-	@for t in alertmanager alertmanager027 pushgateway versitygw; do tools/build.sh $$t; done
+	@for t in alertmanager alertmanager027 pushgateway node_exporter versitygw; do tools/build.sh $$t; done
 	@tools/etcd-versions.sh --clients 3.6
 	@tools/debian.sh || echo "*** NO PACKAGES OF DEBIAN 12: the guide will not be tested on a server ***" >&2
 	@tools/axe.sh || echo "*** NO AXE-CORE: accessibility of pages will not be tested ***" >&2

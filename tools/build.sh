@@ -33,6 +33,7 @@ prometheus-replay | alertmanager-replay) module=${name%-replay} package=./replay
 # The oldest version that supports the bundled configuration.
 alertmanager027) module=alertmanager027 package=github.com/prometheus/alertmanager/cmd/alertmanager ;;
 pushgateway) module=pushgateway package=github.com/prometheus/pushgateway ;;
+node_exporter) module=nodeexporter package=github.com/prometheus/node_exporter ;;
 # An S3-compatible server that keeps buckets in a directory.
 versitygw) module=versitygw package=github.com/versity/versitygw/cmd/versitygw ;;
 # Only for make soak.
@@ -49,7 +50,7 @@ operator-crds) module=kubernetes package=sigs.k8s.io/controller-tools/cmd/contro
 # Only for make test-operator.
 prometheus-operator) module=operator package=github.com/prometheus-operator/prometheus-operator/cmd/operator ;;
 *)
-  echo "usage: tools/build.sh [-n] actionlint|go-licenses|nfpm|cyclonedx-gomod|golangci-lint|promtool|prometheus|alertmanager|alertmanager027|amtool|prometheus-replay|alertmanager-replay|pushgateway|versitygw|victoria-metrics|vmalert|etcd-benchmark|dashboard-schema|kubernetes|kwok|controller-gen|operator-crds|prometheus-operator" >&2
+  echo "usage: tools/build.sh [-n] actionlint|go-licenses|nfpm|cyclonedx-gomod|golangci-lint|promtool|prometheus|alertmanager|alertmanager027|amtool|prometheus-replay|alertmanager-replay|pushgateway|node_exporter|versitygw|victoria-metrics|vmalert|etcd-benchmark|dashboard-schema|kubernetes|kwok|controller-gen|operator-crds|prometheus-operator" >&2
   exit 2
   ;;
 esac
