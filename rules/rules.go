@@ -11,7 +11,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/alerting/rulefile"
 )
 
-//go:embed *.rules.yml alertmanager.yml templates/*.tmpl
+//go:embed *.rules.yml data-volume.yml alertmanager.yml templates/*.tmpl
 var files embed.FS
 
 // These are the names of the rule files. The Exporter rules need only the exporter's metrics, and the Native
@@ -80,7 +80,7 @@ func (m Manifest) Render(name string, o Options) ([]byte, error) {
 // does not find. metric reports whether a given etcd_monitor_* metric exists.
 func CheckRules(file string, metric func(name string) bool) error {
 	recorded := map[string]bool{}
-	for _, set := range Names {
+	for _, set := range append([]string{rulefile.DataVolume}, Names...) {
 		text, err := files.ReadFile(FileName(set))
 		if err != nil {
 			return err

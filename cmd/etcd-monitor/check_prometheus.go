@@ -91,7 +91,7 @@ func (c *checkPrometheus) load(ctx context.Context, stderr io.Writer) error {
 		return err
 	}
 	c.options.Site, c.options.Watchdog = file.Prometheus(), file.WatchdogHasReceiver()
-	c.options.CustomRules = file.CustomRules()
+	c.options.CustomRules, c.options.DataVolumes = file.CustomRules(), file.DataVolumes()
 	return nil
 }
 

@@ -173,7 +173,7 @@ func TestManualMentionsOnlyExistingAlertsAndMetrics(t *testing.T) {
 		"EtcdInsufficientMembers":   true, // an alert of others, which we compare with ours
 		"etcd_debugging_mvcc_watch": true, // a prefix for grep
 	}
-	for _, pattern := range []string{"rules/*.rules.yml", "internal/tests/ruletest/testdata/exposition/*.txt"} {
+	for _, pattern := range []string{"rules/*.rules.yml", "rules/data-volume.yml", "internal/tests/ruletest/testdata/exposition/*.txt"} {
 		files, err := filepath.Glob(filepath.Join(repo, pattern))
 		etcdtest.OK(t, err)
 		for _, file := range files {

@@ -57,6 +57,7 @@ func (f ruleFlags) options(c *config.File, path string) (rules.Options, error) {
 		Links: rules.Links{Runbooks: *f.runbooks, Dashboards: *f.grafana}, Site: c.Prometheus(), Quotas: quotas,
 		NoHelpers: !c.HelperAlerts(), Watchdog: c.WatchdogHasReceiver(), ExporterURL: exporter.String(),
 	}
+	o = rulefile.WithDataVolumes(o, c.DataVolumes())
 	o = rulefile.WithCustomRules(o, c.CustomRules())
 	o = rulefile.WithPlatforms(o, c.Clusters())
 	if u := c.ExternalURL(); u != nil {
@@ -76,7 +77,9 @@ func (f ruleFlags) options(c *config.File, path string) (rules.Options, error) {
 func ruleSetCommand(cmd *kingpin.CmdClause, runbooks *string, format func(string, rules.Options) ([]byte, error)) command {
 	flags, s := addRuleFlags(cmd, runbooks), addOfflineSettings(cmd, "prometheus", "api.external_url")
 	name := cmd.Arg("NAME", "Rule set: exporter uses etcd-monitor's metrics, native uses only etcd's own metrics, "+
-		"and apiserver uses only the Kubernetes API server's metrics.").Default(rules.Exporter).Enum(rules.Names...)
+		"and apiserver uses only the Kubernetes API server's metrics. "+
+		"data-volume is the part that etcd.data_volume adds to exporter.").
+		Default(rules.Exporter).Enum(append(slices.Clone(rules.Names), rulefile.DataVolume)...)
 
 	return printCommand(cmd, func(ctx context.Context, stderr io.Writer) ([]byte, error) {
 		s.Warn(stderr, cli.NoEffectRule{
@@ -91,6 +94,8 @@ func ruleSetCommand(cmd *kingpin.CmdClause, runbooks *string, format func(string
 		switch {
 		case err != nil:
 			return nil, err
+		case *name == rulefile.DataVolume && len(c.DataVolumes()) == 0:
+			return nil, cli.UsageError(errors.New("no cluster has the key data_volume: set it in the file that --config.file names"))
 		case *name == rules.APIServer && len(o.Quotas) == 0:
 			return nil, cli.UsageError(errors.New("--quota is required, because the API server does not report etcd's quota: " +
 				"use your provider's limit, or 2GiB (etcd's default) if you do not know the limit"))
@@ -100,10 +105,20 @@ func ruleSetCommand(cmd *kingpin.CmdClause, runbooks *string, format func(string
 
 		if *name == rules.Native {
 			s.Print(stderr, config.NativeLimitNotes(c))
+			printDataVolumeNote(stderr, c, cmd.FullCommand())
 		}
 		printCustomRuleNotes(stderr, c, *name)
 		return format(*name, o)
 	})
+}
+
+// printDataVolumeNote tells a site that loads only the native rules how to get the alerts on its data volumes.
+// Including them would duplicate them at a site that loads both sets.
+func printDataVolumeNote(stderr io.Writer, c *config.File, command string) {
+	if len(c.DataVolumes()) > 0 {
+		fmt.Fprintf(stderr, "etcd-monitor: the alerts for data_volume are in the exporter rule set: "+
+			"if you do not load that set, also load the output of `%s %s`\n", command, rulefile.DataVolume)
+	}
 }
 
 func printCustomRuleNotes(stderr io.Writer, c *config.File, sets ...string) {

@@ -32,6 +32,9 @@ var BundledAlerts = []BundledAlert{
 	{Name: "EtcdClusterUnreachable", Severity: "critical", Set: "exporter", For: 120 * time.Second, Lingers: true, Outage: true},
 	{Name: "EtcdCompactionStalled", Severity: "warning", Set: "exporter", For: 1800 * time.Second},
 	{Name: "EtcdDataInconsistent", Severity: "critical", Set: "exporter", Lingers: true},
+	{Name: "EtcdDataVolumeFillingUp", Severity: "critical", Set: "exporter", For: 60 * time.Second, Lingers: true, HasSibling: true, Covers: []string{"EtcdDataVolumeFillingUp/warning"}, CoversAsPage: []string{"EtcdDataVolumeFillingUp/warning"}},
+	{Name: "EtcdDataVolumeFillingUp", Severity: "warning", Set: "exporter", For: 600 * time.Second, HasSibling: true},
+	{Name: "EtcdDataVolumeNoRoomToDefragment", Severity: "warning", Set: "exporter", For: 900 * time.Second},
 	{Name: "EtcdDatabaseFillingUp", Severity: "critical", Set: "exporter", HasSibling: true, Covers: []string{"EtcdDatabaseFillingUp/warning", "EtcdDatabaseFragmented", "EtcdDatabaseNearQuota/warning", "EtcdServerDatabaseFillingUp/warning", "EtcdServerDatabaseFragmented", "EtcdServerDatabaseNearQuota/warning"}, CoversAsPage: []string{"EtcdDatabaseFillingUp/warning", "EtcdDatabaseFragmented", "EtcdDatabaseNearQuota/warning", "EtcdServerDatabaseFragmented", "EtcdServerDatabaseNearQuota/warning"}},
 	{Name: "EtcdDatabaseFillingUp", Severity: "warning", Set: "exporter", HasSibling: true, Covers: []string{"EtcdServerDatabaseFillingUp/warning"}},
 	{Name: "EtcdDatabaseFragmented", Severity: "info", Set: "exporter", For: 1800 * time.Second, Covers: []string{"EtcdServerDatabaseFragmented"}},
@@ -146,7 +149,7 @@ var BundledAlerts = []BundledAlert{
 }
 
 // AlertLabels lists the labels that the rules or routes use.
-var AlertLabels = []string{"alarm", "alertname", "alertstate", "benchmark", "cluster", "cluster_id", "code", "collector", "default_severity", "either", "endpoint", "etcd_monitor_release", "exported_endpoint", "fault_severity", "file", "grpc_code", "grpc_method", "instance", "job", "kind", "le", "member", "method", "missing", "name", "op", "origin", "peer", "pod", "policy", "reason", "resource", "server_id", "server_version", "severity", "slo", "storage", "subject", "type", "version", "via"}
+var AlertLabels = []string{"alarm", "alertname", "alertstate", "benchmark", "cluster", "cluster_id", "code", "collector", "default_severity", "either", "endpoint", "etcd_monitor_release", "exported_endpoint", "fault_severity", "file", "grpc_code", "grpc_method", "instance", "job", "kind", "le", "member", "method", "missing", "mountpoint", "name", "op", "origin", "peer", "pod", "policy", "reason", "resource", "server_id", "server_version", "severity", "slo", "storage", "subject", "type", "version", "via"}
 
 // helperAlerts lists the names of the alerts of severity none.
 var helperAlerts = []string{"EtcdDefragRunning", "EtcdFaultKnown", "EtcdMonitorDown", "EtcdMonitorWatchdog", "EtcdServerDefragRunning", "EtcdServerFaultKnown"}

@@ -148,3 +148,10 @@ func TestBrokenRuleTemplateDoesNotPreventLoading(t *testing.T) {
 		}
 	}
 }
+
+func TestCustomRulesWarnAboutVolumeAlertWithoutVolume(t *testing.T) {
+	_, warnings, err := loadCustomRules("EtcdDataVolumeNoRoomToDefragment: {for: 1h}")
+	if got := joined(warnings); err != nil || !strings.Contains(got, ":4:") || !strings.Contains(got, "no cluster has the key data_volume") {
+		t.Errorf("warnings %v, error %v", warnings, err)
+	}
+}

@@ -4,9 +4,46 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 )
+
+// DataVolume says which file systems hold the data of a cluster's members.
+type DataVolume struct {
+	Cluster string
+	Labels  map[string]string // the cluster's labels
+	// Matchers select node_exporter's series of those file systems. They have no braces.
+	Matchers string
+}
+
+// DataVolumes lists the data volumes of the clusters that have the key data_volume.
+func (f *File) DataVolumes() (all []DataVolume) {
+	d := f.c.doc
+	for _, path := range d.clusterPaths() {
+		matchers, _ := promql.ParseSelector(get[string](d, path+".data_volume")) // Load has checked it.
+		if matchers != "" {
+			all = append(all, DataVolume{
+				Cluster: get[string](d, path+".name"), Labels: get[map[string]string](d, path+".labels"), Matchers: matchers,
+			})
+		}
+	}
+	return all
+}
+
+// warnNoDataVolume warns about changes to the alerts that exist only for a data volume, if there is none.
+func (d *document) warnNoDataVolume() {
+	if slices.ContainsFunc(d.clusterPaths(), func(path string) bool { return d.hasValue(path + ".data_volume") }) {
+		return
+	}
+
+	for _, r := range get[[]CustomRule](d, customRulesKey) {
+		if strings.HasPrefix(r.Alert.Name, "EtcdDataVolume") {
+			d.warnNoEffect(d.sections[r.path], r.path, "has no effect: no cluster has the key data_volume")
+		}
+	}
+}
 
 // checkDataVolume accepts only label matchers, because the rules apply them to several metrics.
 func checkDataVolume(v any) error {

@@ -53,7 +53,7 @@ var clusterKeys = []key{
 	{
 		path: "data_volume", kind: kindText, check: checkDataVolume,
 		doc: "Selector for node_exporter's series of the file systems that hold the members' data, " +
-			"such as `{job=\"node\", mountpoint=\"/var/lib/etcd\"}`. With it, `render` adds alerts about their free space.",
+			"such as `{job=\"node\", mountpoint=\"/var/lib/etcd\"}`. With it, `render` adds [alerts about their free space](alerting.md#alert-on-disk-space).",
 	},
 	{path: "tls", kind: kindSection, doc: "TLS for connections to etcd. The files are read again for each handshake, so renewed certificates are picked up."},
 	{

@@ -50,9 +50,10 @@ func (a possibleAlert) mustMatch(all matchers) bool {
 
 // possibleAlerts returns every alert that the rules can raise for each member of each cluster.
 func (j *judgement) possibleAlerts() (all []possibleAlert) {
+	known := slices.Concat(j.clusters, j.volumeClusters())
 	for _, set := range j.sets {
 		loaded := slices.ContainsFunc(j.rules.value, set.owns)
-		clusters := filter(j.clusters, func(c *scrapedCluster) bool { return c.set == set })
+		clusters := filter(known, func(c *scrapedCluster) bool { return c.set == set })
 		if len(clusters) == 0 && (len(j.clusters) == 0 || loaded) {
 			clusters = []*scrapedCluster{{set: set, markers: []sample{{}}}}
 		}

@@ -30,6 +30,7 @@ const (
 	codeClusterUnreachable Code = "cluster_unreachable"
 	codeSeriesMissing      Code = "series_missing"
 	codeSeriesUneven       Code = "series_uneven"
+	codeVolumeUnmatched    Code = "data_volume_unmatched"
 
 	codeNamesDiffer Code = "names_differ"
 	codeNamesAlike  Code = "names_alike"

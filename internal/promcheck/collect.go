@@ -35,6 +35,8 @@ type Options struct {
 	Watchdog bool
 	// CustomRules has the changes to single alerts that the loaded rules must have.
 	CustomRules []config.CustomRule
+	// DataVolumes lists the volumes for which rules must be loaded.
+	DataVolumes []config.DataVolume
 	// AllowUnchecked lists the Subjects that may remain unchecked without making the health unknown.
 	AllowUnchecked []string
 }
@@ -44,6 +46,10 @@ type Options struct {
 func Check(ctx context.Context, o Options) (Report, error) {
 	f, err := newFacts(o.Site, o.CustomRules...)
 	if err != nil {
+		return Report{}, err
+	}
+
+	if err := f.expectVolumes(o.DataVolumes, o.CustomRules...); err != nil {
 		return Report{}, err
 	}
 
@@ -58,7 +64,7 @@ func Check(ctx context.Context, o Options) (Report, error) {
 func newFacts(site promql.Site, custom ...config.CustomRule) (*facts, error) {
 	f := &facts{site: site}
 	for _, name := range rules.Names {
-		set, err := readSet(name, site, custom...)
+		set, err := readSet(name, site, nil, custom...)
 		if err != nil {
 			return nil, err
 		}
@@ -95,8 +101,11 @@ func (f *facts) collect(ctx context.Context, o Options) error {
 	f.rules, f.settings = answerOf(p.rules(ctx)), answerOf(p.settings(ctx))
 	f.alertmanagers = answerOf(p.alertmanagers(ctx))
 
-	for _, set := range f.sets {
+	for _, set := range f.scrapedSets() {
 		set.err = p.collectSeries(ctx, set, slices.ContainsFunc(f.rules.value, set.owns))
+	}
+	if f.volumes != nil {
+		f.volumes.err = p.collectVolumes(ctx, f.volumes)
 	}
 	f.up = answerOf(p.queryUpSeries(ctx, f.sets))
 	f.proseDisabled = answerOf(p.query(ctx, proseDisabledQuery))

@@ -14,6 +14,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
 // facts holds the responses from Prometheus and Alertmanager. All facts are collected first, so that
@@ -21,6 +22,8 @@ import (
 type facts struct {
 	site promql.Site
 	sets []*setFacts
+	// volumes is nil if no cluster has a data volume. Otherwise its rule set is the last of sets.
+	volumes *volumeFacts
 	// watchdog is true if the watchdog alert (the dead man's switch) has a receiver.
 	watchdog bool
 
@@ -47,6 +50,9 @@ type facts struct {
 	// foreignAlerts lists the alerts in Alertmanager that do not come from the bundled rules.
 	foreignAlerts answer[[]receivedAlert]
 }
+
+// scrapedSets returns the rule sets that find their clusters in scraped series, rather than in the configuration.
+func (f *facts) scrapedSets() []*setFacts { return f.sets[:len(rules.Names)] }
 
 // answer holds either a value read from a server or the error that prevented reading it.
 type answer[T any] struct {

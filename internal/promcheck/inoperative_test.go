@@ -39,7 +39,7 @@ func TestSoakInoperativeAlertsMatchPromtool(t *testing.T) {
 func takeAwayEach(t *testing.T, pattern string) {
 	faults := readFaults(t)
 	for _, name := range rules.Names {
-		set, err := readSet(name, promql.Site{})
+		set, err := readSet(name, promql.Site{}, nil)
 		etcdtest.OK(t, err)
 		byTitle := map[string][]*rule{}
 		for _, r := range set.writers[alertsMetric] {

@@ -51,6 +51,7 @@ func runJudgement(f *facts, allowUnchecked []string) *judgement {
 	for _, set := range j.judgeRules() {
 		j.judgeSeries(set)
 	}
+	j.judgeVolumes()
 	j.judgeCoverage()
 	j.judgeLabels()
 	j.judgeClusterNames()

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/alerting/rulefile"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/rules"
@@ -29,7 +30,7 @@ func (j *judgement) judgeRules() (used []*setFacts) {
 	}
 
 	var idle []*setFacts
-	for _, set := range j.sets {
+	for _, set := range j.scrapedSets() {
 		switch loaded := filter(j.rules.value, set.owns); {
 		case len(loaded) > 0:
 			j.compareRules(set, j.extractScopes(loaded))
@@ -76,7 +77,11 @@ func (j *judgement) judgeNoRules() {
 }
 
 func renderAdvice(set string) string {
-	if set == rules.APIServer {
+	switch set {
+	case rulefile.DataVolume:
+		return "Load the output of `etcd-monitor render rules`, rendered with your configuration. " +
+			"If you do not use the exporter's rules, or the chart installs them, render only the set " + set + "."
+	case rules.APIServer:
 		set += " --quota=SIZE"
 	}
 	return fmt.Sprintf("Load the output of `etcd-monitor render rules %s`, rendered with your configuration.", set)

@@ -73,9 +73,9 @@ func (r *rule) prepare(group string) (err error) {
 	return err
 }
 
-// readRules returns the rules of a set, as they are rendered for a site.
-func readRules(set string, site promql.Site, custom ...config.CustomRule) ([]*rule, error) {
-	text, err := rules.Render(set, rulefile.WithCustomRules(rules.Options{Site: site}, custom))
+// readRules returns the rules of a set, as they are rendered with o.
+func readRules(set string, o rules.Options) ([]*rule, error) {
+	text, err := rules.Render(set, o)
 	if err != nil {
 		return nil, err
 	}
@@ -113,10 +113,13 @@ type ruleSet struct {
 	readers map[string][]string
 	// writers maps each series name to the rules that produce that series.
 	writers map[string][]*rule
+	// alertLabels lists the labels of all the set's alerts if the configuration supplies some of them. Otherwise
+	// it is nil, and each label is traced through the queries.
+	alertLabels []string
 }
 
-func readSet(name string, site promql.Site, custom ...config.CustomRule) (*ruleSet, error) {
-	all, err := readRules(name, site, custom...)
+func readSet(name string, site promql.Site, volumes []config.DataVolume, custom ...config.CustomRule) (*ruleSet, error) {
+	all, err := readRules(name, rulefile.WithDataVolumes(rulefile.WithCustomRules(rules.Options{Site: site}, custom), volumes))
 	if err != nil {
 		return nil, err
 	}
@@ -203,6 +206,10 @@ func (s *ruleSet) availability(r *rule, absent map[string]bool, broken map[*rule
 // canHaveLabel reports whether a rule's result can have the label. It caches [ruleSet.keepsLabel], which
 // walks many queries and returns the same result for every target.
 func (s *ruleSet) canHaveLabel(r *rule, label string) bool {
+	if s.alertLabels != nil {
+		return slices.Contains(s.alertLabels, label)
+	}
+
 	kept, known := r.labelCache.Load(label)
 	if !known {
 		kept = s.keepsLabel(r, label)

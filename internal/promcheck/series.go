@@ -41,7 +41,7 @@ func Series(sets ...string) ([]string, error) {
 }
 
 func ruleQueries(set string) ([]string, error) {
-	all, err := readRules(set, promql.Site{})
+	all, err := readRules(set, rules.Options{})
 	if err != nil {
 		return nil, err
 	}

@@ -1,7 +1,7 @@
 package rulefile
 
-// This file adapts the first commands of the native alerts to the platform that runs the members. The bundled
-// commands are those for a systemd unit named etcd.
+// This file adapts the first commands of the native and the volume alerts to the platform that runs the members. The
+// bundled commands are those for a systemd unit named etcd.
 
 import (
 	"fmt"
@@ -70,6 +70,8 @@ func withoutShell(command, log string) string {
 	switch {
 	case strings.HasPrefix(command, bundledJournal):
 		return log
+	case strings.HasPrefix(command, "df "):
+		return "talosctl -n NODE mounts"
 	case strings.Contains(command, " member list"):
 		return etcd + "members"
 	case strings.Contains(command, " snapshot save"):
@@ -102,7 +104,7 @@ func (p clustersByPlatform) needOwnCommands() bool {
 	return false
 }
 
-// apply adapts the commands of the native rules. The chart's _commands.tpl does the same with a table that
+// apply adapts the commands of a rule file. The chart's _commands.tpl does the same with a table that
 // is generated from [SubstituteOn], and a test compares the two.
 func (p clustersByPlatform) apply(file []byte, clusterLabel string) ([]byte, error) {
 	return editRules(file, func(rule *yaml.Node) bool {

@@ -61,6 +61,17 @@ const maxAnnotationsSize = 262144
 // Render returns a rule file as a PrometheusRule object. If long labels and links make the
 // exporter's rules too large for kubectl apply, it returns two objects.
 func (m Manifest) Render(files fs.FS, name string, o Options) ([]byte, error) {
+	switch {
+	case name == DataVolume:
+		return m.volumeObject(files, o)
+	case name == Exporter && len(o.volumes) > 0:
+		return m.withVolumeObject(files, o)
+	}
+	return m.renderObjects(files, name, o)
+}
+
+// renderObjects wraps one rule file in as many objects as it needs.
+func (m Manifest) renderObjects(files fs.FS, name string, o Options) ([]byte, error) {
 	text, err := Render(files, name, o)
 	if err != nil {
 		return nil, err

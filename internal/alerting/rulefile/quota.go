@@ -69,8 +69,7 @@ func (q Quotas) Apply(text []byte) ([]byte, error) {
 // put the name in the `cluster` label, so that label is set too, but only if the scraped API servers have it.
 // If they do not, setting it would override a Prometheus external label called `cluster`.
 func labelQuota(quota, cluster string) string {
-	// Escape $, which label_replace would treat as a reference to a capture group.
-	named := fmt.Sprintf(`label_replace(%s, "name", %+q, "", "")`, quota, strings.ReplaceAll(cluster, "$", "$$"))
+	named := fmt.Sprintf(`label_replace(%s, "name", %s, "", "")`, quota, quoteReplacement(cluster))
 	labelled := fmt.Sprintf(`label_replace(%s, "cluster", "$1", "name", "(.+)")`, named)
 	return fmt.Sprintf("(%s and on (cluster) etcd_apiserver:scraped or on (name) %s)", labelled, named)
 }

@@ -40,12 +40,26 @@ type Options struct {
 	// Watchdog keeps the watchdog alert even if NoHelpers is set. Use it if that alert has a receiver.
 	Watchdog bool
 
+	volumes     []config.DataVolume
 	customRules []config.CustomRule
 	platforms   clustersByPlatform
 }
 
 // Render returns a rule file for Prometheus.
 func Render(files fs.FS, name string, o Options) ([]byte, error) {
+	text, err := renderFile(files, name, o)
+	switch {
+	case err != nil || len(o.volumes) == 0:
+		return text, err
+	case name == Exporter:
+		return appendVolumeRules(text, files, o)
+	case name == DataVolume:
+		return applyVolumes(text, files, o)
+	}
+	return text, nil
+}
+
+func renderFile(files fs.FS, name string, o Options) ([]byte, error) {
 	text, err := readBundled(files, name)
 	if !o.Site.IsDefault() || o.StatusPage != "" {
 		text, err = renderForSite(files, name, o.Site, o.StatusPage)
@@ -67,7 +81,8 @@ func Render(files fs.FS, name string, o Options) ([]byte, error) {
 	if err == nil && len(o.Quotas) > 0 {
 		text, err = o.Quotas.Apply(text)
 	}
-	if err == nil && name == Native && o.platforms.needOwnCommands() {
+	runsOnMembers := name == Native || name == DataVolume
+	if err == nil && runsOnMembers && o.platforms.needOwnCommands() {
 		text, err = o.platforms.apply(text, o.Site.Label())
 	}
 	if err != nil || len(o.customRules) == 0 {
@@ -82,6 +97,7 @@ func Render(files fs.FS, name string, o Options) ([]byte, error) {
 func FileName(name string) string {
 	return map[string]string{
 		Exporter: "etcd-monitor.rules.yml", Native: "etcd-native.rules.yml", APIServer: "etcd-apiserver.rules.yml",
+		DataVolume: "data-volume.yml",
 	}[name]
 }
 

@@ -127,11 +127,12 @@ func parameterizeAnnotations(name string, rule *yaml.Node) (err error) {
 	return nil
 }
 
-// statusPath returns the path of the status page that an alert links to. Only alerts based on the exporter's
-// observations link to a cluster's page, because other alerts may use a cluster name that the exporter does
+// statusPath returns the path of the status page that an alert links to. Only alerts about a configured
+// cluster link to a cluster's page, because other alerts may use a cluster name that the exporter does
 // not know.
 func statusPath(name string, rule *yaml.Node) string {
-	if subject := yamlnode.Text(yamlnode.Get(rule, "labels"), "type"); name != Exporter || subject == "monitoring" || subject == "benchmark" {
+	knowsCluster := name == Exporter || name == DataVolume
+	if subject := yamlnode.Text(yamlnode.Get(rule, "labels"), "type"); !knowsCluster || subject == "monitoring" || subject == "benchmark" {
 		return "/"
 	}
 	return `/clusters/{{ $labels.cluster | urlquery | reReplaceAll "[+]" "%20" }}`

@@ -20,7 +20,11 @@ var fillPlaceholders = strings.NewReplacer(
 
 // parseQuery parses the query of a rule, an annotation or a dashboard.
 func parseQuery(query string) (parser.Expr, error) {
-	expr, err := parser.NewParser(parser.Options{}).ParseExpr(fillPlaceholders(query))
+	// A valid query is parsed as it is, because a user's string may look like a placeholder.
+	expr, err := parser.NewParser(parser.Options{}).ParseExpr(query)
+	if err != nil {
+		expr, err = parser.NewParser(parser.Options{}).ParseExpr(fillPlaceholders(query))
+	}
 	if err != nil {
 		return nil, fmt.Errorf("query %q: %w", query, err)
 	}

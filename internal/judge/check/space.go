@@ -91,6 +91,8 @@ var spaceChecks = subject{name: Space, detectors: []func(*detectorRun){findAlarm
 	},
 	ruleOnlyCheck("database_fragmented", "EtcdDatabaseFragmented", "More than half of a database is free space."),
 	ruleOnlyCheck("database_resource_large", "EtcdDatabaseResourceLarge", "A census shows that one prefix or resource is filling the database."),
+	ruleOnlyCheck("data_volume_filling_up", "EtcdDataVolumeFillingUp", "node_exporter shows that a member's disk will soon be full."),
+	ruleOnlyCheck("data_volume_no_room_to_defragment", "EtcdDataVolumeNoRoomToDefragment", "A member's disk has no room for a copy of the database."),
 	ruleOnlyCheck("keys_growth", "EtcdServerKeysGrowth", "The number of keys has doubled within a day."),
 	ruleOnlyCheck("apiserver_resource_large", "EtcdAPIServerResourceLarge", "The API server reports that one resource is filling the database."),
 	ruleOnlyCheck("apiserver_resource_growing", "EtcdAPIServerResourceGrowing", "The object count of one resource has more than doubled within a day."),

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"text/template"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/alerting/rulefile"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/promcheck"
@@ -24,7 +25,11 @@ var settingsFiles = []string{
 }
 
 func (b Bundle) renderSettings() ([]File, error) {
-	series, err := promcheck.Series(b.RuleSets()...)
+	sets := b.RuleSets()
+	if len(b.Config.DataVolumes()) > 0 {
+		sets = append(slices.Clip(sets), rulefile.DataVolume)
+	}
+	series, err := promcheck.Series(sets...)
 	if err != nil {
 		return nil, err
 	}

@@ -11,7 +11,7 @@ import (
 
 func bundledAlerts(t *testing.T) []rule {
 	t.Helper()
-	all := slices.Concat(rulesOf(t, exporterRules), rulesOf(t, nativeRules), rulesOf(t, apiServerRules))
+	all := slices.Concat(rulesOf(t, exporterRules), rulesOf(t, nativeRules), rulesOf(t, apiServerRules), rulesOf(t, volumeRules))
 	return slices.DeleteFunc(all, func(r rule) bool { return r.Labels["kind"] == "" }) // The others take the kind of another alert.
 }
 

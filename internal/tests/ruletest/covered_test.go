@@ -67,12 +67,12 @@ func carries(labels string, r rule) bool {
 // The tests show each alert firing with all its labels, and staying silent.
 func TestEveryAlertIsTested(t *testing.T) {
 	silent, firing := seen(t)
-	for _, name := range slices.Concat(alerts(t, exporterRules), alerts(t, nativeRules), alerts(t, apiServerRules)) {
+	for _, name := range slices.Concat(alerts(t, exporterRules), alerts(t, nativeRules), alerts(t, apiServerRules), alerts(t, volumeRules)) {
 		if name != "EtcdMonitorWatchdog" && (len(firing[name]) == 0 || !silent[name]) {
 			t.Errorf("%s: in rules/tests, a promql_expr_test of ALERTS{alertname=%q} must return the alert (found: %v), and another one nothing (found: %v)", name, name, len(firing[name]) > 0, silent[name])
 		}
 	}
-	for _, r := range slices.Concat(rulesOf(t, exporterRules), rulesOf(t, nativeRules), rulesOf(t, apiServerRules)) {
+	for _, r := range slices.Concat(rulesOf(t, exporterRules), rulesOf(t, nativeRules), rulesOf(t, apiServerRules), rulesOf(t, volumeRules)) {
 		if r.Alert == "" || r.Alert == "EtcdMonitorWatchdog" {
 			continue
 		}
@@ -88,7 +88,7 @@ var labelUsed = regexp.MustCompile(`\$labels\.(\w+)`)
 // aggregation would leave a gap in the sentence.
 func TestAnnotationsUseOnlyExistingLabels(t *testing.T) {
 	_, firing := seen(t)
-	for _, r := range slices.Concat(rulesOf(t, exporterRules), rulesOf(t, nativeRules), rulesOf(t, apiServerRules)) {
+	for _, r := range slices.Concat(rulesOf(t, exporterRules), rulesOf(t, nativeRules), rulesOf(t, apiServerRules), rulesOf(t, volumeRules)) {
 		for part, text := range r.Annotations {
 			if strings.Contains(text, "cluster!=%q") { // This matcher relies on the alert having no cluster.
 				text = strings.ReplaceAll(text, "$labels.cluster | query", "")

@@ -19,7 +19,7 @@ var (
 func TestUnitTestFilesAreNamedAfterTheirSubject(t *testing.T) {
 	subjects := slices.Concat(subjectsOf(t, exporterRules), subjectsOf(t, nativeRules))
 	for _, file := range unitTests(t, "*.yml") {
-		if strings.HasPrefix(file, "tests/apiserver_") { // These rules are not divided into subjects.
+		if strings.HasPrefix(file, "tests/apiserver_") || strings.HasPrefix(file, "tests/volume_") { // These rules are not divided into subjects.
 			continue
 		}
 

@@ -59,7 +59,7 @@ func everyAlertFires(t *testing.T, every time.Duration, s storage, limit time.Du
 	const patience = 15 * time.Minute
 
 	rules, all := bundled(t), faultsOfTests(t)
-	for _, r := range slices.Concat(rules[exporterRules], rules[nativeRules], rules[apiServerRules]) {
+	for _, r := range slices.Concat(rules[exporterRules], rules[nativeRules], rules[apiServerRules], rules[volumeRules]) {
 		if r.Alert == "" || r.Alert == "EtcdMonitorWatchdog" {
 			continue
 		}

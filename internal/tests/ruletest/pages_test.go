@@ -50,7 +50,7 @@ var ownForm = map[string]string{
 func TestCriticalAlertsKeepFiringIfInputDisappears(t *testing.T) {
 	t.Parallel()
 	for _, r := range bundledPages(t) {
-		form := regexp.MustCompile(`(?s)^# starts\n.+\nor \(\n  # holds\n  (0 \* )?group by \([\w, ]+\) ` +
+		form := regexp.MustCompile(`(?s)^# starts\n.+\nor \(\n  # holds\n  ((0|-1) \* )?group by \([\w, ]+\) ` +
 			`\(ALERTS\{alertname="` + r.Alert + `",alertstate="firing"[^\n]+\n  and on `)
 		if ownForm[r.Alert] == "" && !form.MatchString(r.Expr) {
 			t.Errorf("%s does not have the form of a page: see rules/README.md", r.Alert)

@@ -35,7 +35,7 @@ func runPromtool(t *testing.T, args ...string) (string, error) {
 }
 
 // ruleFiles are the rule files.
-var ruleFiles = []string{"etcd-monitor.rules.yml", "etcd-native.rules.yml", apiServerRules}
+var ruleFiles = []string{"etcd-monitor.rules.yml", "etcd-native.rules.yml", apiServerRules, volumeRules}
 
 func TestRulesPassPromtoolLint(t *testing.T) {
 	suite.Rules(t)

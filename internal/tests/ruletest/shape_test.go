@@ -89,13 +89,13 @@ var types = map[string]bool{
 }
 
 // origins is the label origin of each file's alerts.
-var origins = map[string]string{exporterRules: "exporter", nativeRules: "native", apiServerRules: "apiserver"}
+var origins = map[string]string{exporterRules: "exporter", nativeRules: "native", apiServerRules: "apiserver", volumeRules: "exporter"}
 
 // pages are the kinds of fault for which a person may be paged.
 var pages = strings.Fields(`quorum_lost cluster_unreachable split_brain cluster_id_mismatch network_partition alarm_active
 	data_inconsistent database_near_quota certificate_expiring wal_fsync_slow latency_slo_burn grpc_error_budget_burn monitor_down
 	quorum_unknown revision_went_back member_data_differs apiserver_database_near_quota apiserver_writes_failing clients_locked_out
-	database_filling_up`)
+	database_filling_up data_volume_filling_up`)
 
 func TestAlertLabelsFollowConventions(t *testing.T) {
 	for file, origin := range origins {
@@ -136,7 +136,7 @@ func TestAlertLabelsFollowConventions(t *testing.T) {
 			}
 		}
 		for typ, old := range types {
-			if old && !seen[typ] && file != apiServerRules { // an API server sees no members
+			if old && !seen[typ] && (file == exporterRules || file == nativeRules) { // the others see no members
 				t.Errorf("%s has no alert of type %s", file, typ)
 			}
 		}
@@ -196,7 +196,9 @@ func TestRuleGroupsHaveAtMost20Rules(t *testing.T) {
 }
 
 // dashboardOf is the dashboard for each file's alerts.
-var dashboardOf = map[string]string{exporterRules: "etcd-monitor-cluster", nativeRules: "etcd-monitor-native", apiServerRules: "etcd-monitor-apiserver"}
+var dashboardOf = map[string]string{
+	exporterRules: "etcd-monitor-cluster", nativeRules: "etcd-monitor-native", apiServerRules: "etcd-monitor-apiserver", volumeRules: "etcd-monitor-cluster",
+}
 
 const runbooks = "https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/"
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/prometheus/common/model"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/alerting/rulefile"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
@@ -211,7 +212,7 @@ func TestSoakAllRulesKeepTwoSitesSeparate(t *testing.T) {
 func inTwoSites(t *testing.T, pattern string) {
 	t.Helper()
 	ours, theirs := bundled(t), map[string][]rule{}
-	for _, name := range rules.Names {
+	for _, name := range append([]string{rulefile.DataVolume}, rules.Names...) {
 		file := filepath.Join(t.TempDir(), rules.FileName(name))
 		writeFile(t, file, renderFor(t, name, promql.Site{ClusterLabel: "etcd", Keep: []string{"site"}}))
 		theirs[rules.FileName(name)] = rulesOf(t, file)

@@ -94,7 +94,7 @@ WARNING: alertmanager.namespace has no effect without alertmanager.config.
 
 {{- define "etcd-monitor.unused.rules" -}}
 {{- $config := .Values.config }}
-{{- $advice := `use the alerts of node_exporter's mixin, or replace the chart's rules with the output of "etcd-monitor render prometheusrule"` }}
+{{- $advice := `use the alerts of node_exporter's mixin, or apply the output of "etcd-monitor render prometheusrule data-volume"` }}
 {{- if ($config.etcd).data_volume }}
 WARNING: config.etcd.data_volume has no effect on the chart's rules: {{ $advice }}.
 {{- end }}

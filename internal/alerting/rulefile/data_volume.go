@@ -1,0 +1,154 @@
+package rulefile
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"io/fs"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/alerting/yamlnode"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+)
+
+// DataVolume is the name of the rules on node_exporter's metrics. It is not in Names, because these rules become
+// part of the Exporter rules, and have their origin. Sites that do not load those can render them separately.
+const DataVolume = "data-volume"
+
+// These rules in data-volume.yml depend on the configured volumes.
+const (
+	availableRecord = "etcd_monitor:volume_avail_bytes"
+	noRoomAlert     = "EtcdDataVolumeNoRoomToDefragment"
+)
+
+// The expression of availableRecord is written for this selector and this cluster.
+const (
+	exampleMatchers = `job="node"`
+	exampleCluster  = `"default"`
+)
+
+// WithDataVolumes returns o with the clusters' data volumes. It is a function because the fields and methods of
+// Options are public API.
+func WithDataVolumes(o Options, volumes []config.DataVolume) Options {
+	o.volumes = volumes
+	return o
+}
+
+// appendVolumeRules adds the DataVolume rules to the text of a rule file.
+func appendVolumeRules(text []byte, files fs.FS, o Options) ([]byte, error) {
+	added, err := Render(files, DataVolume, o)
+	if err != nil {
+		return nil, err
+	}
+
+	_, groups, _ := bytes.Cut(added, []byte("\ngroups:\n"))
+	return slices.Concat(text, []byte("\n"), groups), nil
+}
+
+// applyVolumes puts the clusters' volumes into the rendered DataVolume rules. It must be the last step, so that
+// nothing rewrites a selector or a name.
+func applyVolumes(text []byte, files fs.FS, o Options) ([]byte, error) {
+	forms, err := expressionForms(files, DataVolume)
+	if err != nil {
+		return nil, err
+	}
+
+	var terms []string
+	for _, volume := range o.volumes {
+		terms = append(terms, availableSpace(forms[availableRecord], volume, o.Site))
+	}
+
+	// node_exporter's targets need not agree with etcd's on a kept label, so volumes and databases are
+	// joined by the cluster's name alone.
+	byName := promql.Site{ClusterLabel: o.Site.ClusterLabel}
+	expressions := map[string]string{availableRecord: strings.Join(terms, "\nor "), noRoomAlert: byName.Fill(forms[noRoomAlert])}
+
+	return editRules(text, func(rule *yaml.Node) bool {
+		if expr, ok := expressions[nameOf(rule)]; ok {
+			yamlnode.Get(rule, "expr").Value = expr
+		}
+		return true
+	})
+}
+
+// expressionForms returns the expressions of a rule file with slots for a site's labels, by the names of their rules.
+func expressionForms(files fs.FS, name string) (map[string]string, error) {
+	top, err := readWithPlaceholders(files, name)
+	if err != nil {
+		return nil, err
+	}
+
+	forms := map[string]string{}
+	for _, group := range yamlnode.Items(yamlnode.Get(top, "groups")) {
+		for _, rule := range yamlnode.Items(yamlnode.Get(group, "rules")) {
+			forms[nameOf(rule)] = yamlnode.Text(rule, "expr")
+		}
+	}
+	return forms, nil
+}
+
+func nameOf(rule *yaml.Node) string {
+	return yamlnode.Text(rule, "record") + yamlnode.Text(rule, "alert")
+}
+
+// availableSpace fills in the form of availableRecord for one cluster. A kept label comes from the cluster's
+// configuration, or else from node_exporter's series.
+func availableSpace(form string, volume config.DataVolume, site promql.Site) string {
+	// Two series that differed only in a label would collide when it is overwritten.
+	ofTargets := site
+	ofTargets.Keep = slices.DeleteFunc(slices.Clone(site.Keep), func(name string) bool { return volume.Labels[name] != "" })
+
+	own := strings.NewReplacer(exampleMatchers, volume.Matchers, exampleCluster, quoteReplacement(volume.Cluster))
+	expr := own.Replace(ofTargets.Fill(form))
+
+	for name, value := range site.Kept(volume.Labels) {
+		expr = fmt.Sprintf(`label_replace(%s, %q, %s, "", "")`, expr, name, quoteReplacement(value))
+	}
+	return expr
+}
+
+// quoteReplacement quotes a text for label_replace, which would take a $ for a reference to a capture group.
+func quoteReplacement(text string) string {
+	return fmt.Sprintf("%+q", strings.ReplaceAll(text, "$", "$$"))
+}
+
+// volumeObject returns the DataVolume rules as a PrometheusRule object. They never share one with other rules,
+// because they grow with the number of clusters.
+func (m Manifest) volumeObject(files fs.FS, o Options) ([]byte, error) {
+	m.Name = cmp.Or(m.Name, "etcd-monitor-"+DataVolume)
+	object, err := m.renderObjects(files, DataVolume, o)
+	if err != nil {
+		return nil, err
+	}
+
+	size, err := sizeAsJSON(string(object))
+	if err != nil {
+		return nil, err
+	}
+	if size > maxAnnotationsSize {
+		return nil, fmt.Errorf("the PrometheusRule for %d data volumes has %d bytes, but kubectl apply accepts only %d: "+
+			"shorten the selectors, or load the output of `render rules` instead", len(o.volumes), size, maxAnnotationsSize)
+	}
+	return object, nil
+}
+
+// withVolumeObject returns the Exporter rules as PrometheusRule objects, followed by that of the DataVolume rules.
+func (m Manifest) withVolumeObject(files fs.FS, o Options) ([]byte, error) {
+	objects, err := m.renderObjects(files, Exporter, WithDataVolumes(o, nil))
+	if err != nil {
+		return nil, err
+	}
+
+	if m.Name != "" {
+		m.Name += "-" + DataVolume
+	}
+	added, err := m.volumeObject(files, o)
+	if err != nil {
+		return nil, err
+	}
+	return slices.Concat(objects, []byte("---\n"), added), nil
+}

@@ -1,0 +1,114 @@
+# Alerts on the file systems that hold etcd's data, based on node_exporter's metrics. They follow the
+# conventions of etcd-monitor.rules.yml, to which `etcd-monitor render` adds them if a cluster has the key
+# data_volume.
+groups:
+  # One group holds everything, so that a page never waits for another group's evaluation.
+  - name: etcd-monitor-data-volume
+    rules:
+      # `render` repeats this expression for each cluster, with that cluster's selector, name and labels.
+      # A read-only file system cannot fill up, and an image never has any free space.
+      - record: etcd_monitor:volume_avail_bytes
+        expr: |-
+          label_replace(min by (instance, mountpoint) (
+            last_over_time(node_filesystem_avail_bytes{job="node"}[5m])
+            unless last_over_time(node_filesystem_readonly{job="node"}[5m]) == 1
+          ), "cluster", "default", "", "")
+
+      # How far the free space is below its recent peak. A forecast uses the smallest such fall in a range that
+      # is longer than the peak is remembered. That is 0 after a single step, such as a backup, and if the space
+      # has come back meanwhile, as when etcd purges its WAL files. A regression would see a trend in both.
+      - record: etcd_monitor:volume_fall_bytes:2m
+        # The range has room for two samples that are two minutes apart.
+        expr: max_over_time(etcd_monitor:volume_avail_bytes[150s]) - etcd_monitor:volume_avail_bytes
+      - record: etcd_monitor:volume_fall_bytes:15m
+        expr: max_over_time(etcd_monitor:volume_avail_bytes[15m]) - etcd_monitor:volume_avail_bytes
+      - record: etcd_monitor:volume_fall_bytes:2h
+        expr: max_over_time(etcd_monitor:volume_avail_bytes[2h]) - etcd_monitor:volume_avail_bytes
+
+      # The faster of two rates. The second sees a volume that fills in steps, such as hourly backups.
+      - record: etcd_monitor:volume_fill_bytes_per_second
+        expr: >-
+          min_over_time(etcd_monitor:volume_fall_bytes:15m[30m]) / 900 > min_over_time(etcd_monitor:volume_fall_bytes:2h[3h]) / 7200
+          or min_over_time(etcd_monitor:volume_fall_bytes:2h[3h]) / 7200
+
+      # A quiet cluster collects WAL files for hours before it purges them. A fall of that size is no trend until
+      # it goes deeper than the one before.
+      - alert: EtcdDataVolumeFillingUp
+        expr: >-
+          etcd_monitor:volume_avail_bytes / on (cluster, instance, mountpoint) (etcd_monitor:volume_fill_bytes_per_second > 0)
+          < 6 * 3600
+          unless on (cluster, instance, mountpoint) (
+            etcd_monitor:volume_fall_bytes:2h < 16 * 64e6
+            and etcd_monitor:volume_avail_bytes >= min_over_time(etcd_monitor:volume_avail_bytes[3h] offset 30m)
+          )
+        for: 10m
+        labels: {severity: warning, origin: exporter, kind: data_volume_filling_up, type: disk_usage}
+        annotations:
+          summary: 'The volume {{ $labels.mountpoint }} on {{ $labels.instance }} in etcd cluster {{ $labels.cluster }} will be full within hours.'
+          description: >-
+            At the current rate, {{ $labels.mountpoint }} on {{ $labels.instance }} will be full in about
+            {{ $value | humanizeDuration | reReplaceAll " [0-9]+s$" "" }}. That host's member of {{ $labels.cluster }} will then exit.
+          resolved: 'The volume {{ $labels.mountpoint }} on {{ $labels.instance }} in etcd cluster {{ $labels.cluster }} was filling up.'
+          command: df -h '{{ reReplaceAll "'" "'\\''" $labels.mountpoint }}'
+          run_on: the host of {{ $labels.instance }} in {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDataVolumeFillingUp.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # etcd reserves each WAL file of 64 MB in advance, and exits when it needs one that it could not reserve
+      # (SegmentSizeBytes and filePipeline in its package wal). The page starts when there is no room for two.
+      # It also starts if the volume will soon be full, and looks further ahead the longer the fall has lasted.
+      #
+      # A held page has the value -1, because 0 is a measurement. The hold ends after a day, because a host that
+      # was removed is never measured again.
+      - alert: EtcdDataVolumeFillingUp
+        expr: |-
+          # starts
+          min by (cluster, instance, mountpoint) (
+            etcd_monitor:volume_avail_bytes < 2 * 64e6
+            or etcd_monitor:volume_avail_bytes < 5 * 60 * min_over_time(etcd_monitor:volume_fall_bytes:2m[3m]) / 120
+            or etcd_monitor:volume_avail_bytes < 15 * 60 * min_over_time(etcd_monitor:volume_fall_bytes:2m[12m]) / 120
+            or etcd_monitor:volume_avail_bytes < 30 * 60 * etcd_monitor:volume_fill_bytes_per_second
+          )
+          or (
+            # holds
+            -1 * group by (cluster, instance, mountpoint) (ALERTS{alertname="EtcdDataVolumeFillingUp",alertstate="firing",severity="critical"})
+            and on (cluster, instance, mountpoint) last_over_time(etcd_monitor:volume_avail_bytes[1d])
+            # clears
+            unless on (cluster, instance, mountpoint) etcd_monitor:volume_avail_bytes
+          )
+        for: 1m
+        keep_firing_for: 5m
+        labels: {severity: critical, origin: exporter, kind: data_volume_filling_up, type: disk_usage}
+        annotations:
+          summary: 'The volume {{ $labels.mountpoint }} on {{ $labels.instance }} in etcd cluster {{ $labels.cluster }} is running out of space.'
+          description: >-
+            {{ if ge $value 0.0 }}{{ $labels.mountpoint }} on {{ $labels.instance }} has {{ $value | humanize1024 }}B left. That
+            host's member of {{ $labels.cluster }} exits when the volume is full{{ else }}{{ $labels.mountpoint }} on
+            {{ $labels.instance }} in {{ $labels.cluster }} cannot be measured right now. The alert keeps firing until recovery
+            is confirmed, for up to a day{{ end }}. Do not defragment, and do not delete WAL files.
+          resolved: 'The volume {{ $labels.mountpoint }} on {{ $labels.instance }} in etcd cluster {{ $labels.cluster }} was running out of space.'
+          command: df -h '{{ reReplaceAll "'" "'\\''" $labels.mountpoint }}'
+          run_on: the host of {{ $labels.instance }} in {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDataVolumeFillingUp.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+      # A defragmentation copies the data that is in use, and must leave room for two WAL files. Nothing says
+      # which member runs on which host, so the cluster's largest database counts. `for` outlasts a
+      # defragmentation, whose own copy takes up the space.
+      - alert: EtcdDataVolumeNoRoomToDefragment
+        expr: >-
+          etcd_monitor:volume_avail_bytes < on (cluster) group_left () max by (cluster) (
+            last_over_time(etcd_monitor_member_db_in_use_bytes[5m]) or last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[5m])
+          ) + 2 * 64e6
+        for: 15m
+        labels: {severity: warning, origin: exporter, kind: data_volume_no_room_to_defragment, type: disk_usage}
+        annotations:
+          summary: 'The volume {{ $labels.mountpoint }} on {{ $labels.instance }} in etcd cluster {{ $labels.cluster }} has no room for a defragmentation.'
+          description: >-
+            {{ $labels.mountpoint }} on {{ $labels.instance }} has {{ $value | humanize1024 }}B left, which is too little for a
+            copy of the database of {{ $labels.cluster }}. A defragmentation could fill the volume and stop the member.
+          resolved: 'The volume {{ $labels.mountpoint }} on {{ $labels.instance }} in etcd cluster {{ $labels.cluster }} had no room for a defragmentation.'
+          command: df -h '{{ reReplaceAll "'" "'\\''" $labels.mountpoint }}'
+          run_on: the host of {{ $labels.instance }} in {{ $labels.cluster }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDataVolumeNoRoomToDefragment.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
