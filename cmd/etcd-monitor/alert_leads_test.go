@@ -1,6 +1,7 @@
 package main
 
 import (
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -16,7 +17,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/reporttest"
-	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
 // lead says how an alert's first command shows the fault or leads on. A row has either runs, or the other fields,
@@ -72,6 +72,9 @@ var leads = map[string]lead{
 	"EtcdDatabaseFragmented database_fragmented":        {runs: "ctl defrag --dry-run"},
 	"EtcdCompactionStalled compaction_stalled":          {finding: check.CompactionStopped},
 	"EtcdDatabaseFillingUp database_filling_up":         {runs: "ctl census --live"},
+
+	"EtcdDataVolumeFillingUp data_volume_filling_up":                     {runs: "df -h"},
+	"EtcdDataVolumeNoRoomToDefragment data_volume_no_room_to_defragment": {runs: "df -h"},
 
 	"EtcdCertificateExpiring certificate_expiring": {finding: check.CertificateExpiring},
 	"EtcdSnapshotTooOld snapshot_too_old":          {finding: check.SnapshotTooOld},
@@ -135,7 +138,10 @@ func TestCommandsOfAlertsShowFaultOrLeadOn(t *testing.T) {
 			}
 		}
 	}
-	etcdtest.OK(t, yaml.Unmarshal([]byte(fileText(t, filepath.Join(repo, "rules", rules.FileName(rules.Exporter)))), &file))
+	settings := filepath.Join(t.TempDir(), "monitor.yml")
+	etcdtest.OK(t, os.WriteFile(settings, []byte(`etcd: {data_volume: '{job="node"}'}`), 0o600))
+	_, rendered, _ := runCommand(t, "render", "rules", "--config.file="+settings)
+	etcdtest.OK(t, yaml.Unmarshal([]byte(rendered), &file))
 
 	used := map[string]bool{}
 	for _, group := range file.Groups {
