@@ -4,12 +4,15 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"strings"
 	"text/template"
 	"time"
 
 	"github.com/prometheus/common/helpers/templates"
 	"github.com/prometheus/common/model"
 	"github.com/prometheus/prometheus/promql/parser"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 )
 
 // unknown stands for any text that is not written in the template itself. So does "", the value of most labels.
@@ -68,12 +71,26 @@ func standIns() template.FuncMap {
 	for _, name := range []string{"print", "println", "html", "js", "urlquery"} {
 		all[name] = func(...any) string { return unknown }
 	}
-	all["printf"] = func(string, ...any) string { return unknown }
+	all["printf"] = printf
 
 	all["or"] = func(first any, _ ...any) any { return first }
 	all["and"] = func(first any, rest ...any) any { return append([]any{first}, rest...)[len(rest)] }
 	all["index"], all["slice"] = index, slice
 	return all
+}
+
+// largeWidth matches the formats whose result could be too large to build.
+var largeWidth = lazyregexp.New(`\d{3}|\*`)
+
+// printf refuses a format that does not suit its arguments, for which Go would write a complaint into the text.
+func printf(format string, values ...any) (string, error) {
+	const complaint = "%!"
+
+	canTry := isKnown(format) && !largeWidth.MatchString(format) && !strings.Contains(format, complaint)
+	if canTry && strings.Contains(fmt.Sprintf(format, values...), complaint) {
+		return "", errors.New("the format does not suit its arguments: labels are texts, and values are floating-point numbers")
+	}
+	return unknown, nil
 }
 
 func unknownSample() *sample { return &sample{Labels: unknownLabels(), Value: 1.0} }

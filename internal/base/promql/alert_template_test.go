@@ -37,6 +37,8 @@ func TestTemplateMistakesAreFoundInEveryBranch(t *testing.T) {
 		`{{ join ", " $labels }}`:                     `function "join" not defined`,
 		`{{ tmpl "a" . }}`:                            `function "tmpl" not defined`,
 		`{{ humanize }}`:                              "wrong number of args",
+		`{{ printf "%d" $value }}`:                    "does not suit",
+		`{{ printf "%s and %s" $labels.a }}`:          "does not suit",
 		`{{ humanize "many" }}`:                       "invalid syntax",
 		`{{ query "up" | humanize }}`:                 "can't convert",
 		`{{ query "up" | value }}`:                    "wrong type",
