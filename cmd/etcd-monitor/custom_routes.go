@@ -6,7 +6,6 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"slices"
 
 	amrouting "github.com/etcd-monitor/etcd-monitor/internal/alerting/routing"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -20,13 +19,7 @@ func withCustomRoutes(c *config.File) (*config.File, []config.Warning, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-
-	completed, warnings, err := amrouting.LoadCustomRoutes(c, templates)
-	if err != nil {
-		return nil, nil, err
-	}
-	postponed := completed.Ignored()[len(c.Ignored()):]
-	return completed, slices.Concat(postponed, warnings), nil
+	return amrouting.LoadCustomRoutes(c, templates)
 }
 
 // loadWithRoutes is like loadAndWarn, for the commands that render the routes.
@@ -49,11 +42,12 @@ func (s *settings) loadForRules(ctx context.Context, stderr io.Writer) (*config.
 		return c, err
 	}
 
-	c, _, err = withCustomRoutes(c)
+	c, warnings, err := checkCustomRoutes(c)
+	s.Print(stderr, warnings)
 	return c, err
 }
 
-// checkCustomRoutes is like withCustomRoutes, but accepts that the exporter's host does not have the file.
+// checkCustomRoutes is like withCustomRoutes, but accepts that this host does not have the file.
 func checkCustomRoutes(c *config.File) (*config.File, []config.Warning, error) {
 	file := c.CustomRoutesFile()
 	if _, err := os.Stat(file); file == "" || !errors.Is(err, fs.ErrNotExist) {
@@ -62,7 +56,7 @@ func checkCustomRoutes(c *config.File) (*config.File, []config.Warning, error) {
 
 	missing := config.Warning{
 		Origin:  config.Origin{Source: config.InFile, Name: file},
-		Message: "file not found, so the routes were not checked: render needs alerts.custom_routes_file, but serve does not",
+		Message: "file not found, so the routes were not checked: `render all` needs alerts.custom_routes_file, but `serve` does not",
 	}
 	return c, []config.Warning{missing}, nil
 }

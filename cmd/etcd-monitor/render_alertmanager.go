@@ -100,12 +100,17 @@ func secretsPath(flagValue, out string) (string, error) {
 	return filepath.Abs(filepath.Join(out, "secrets"))
 }
 
-// alertmanagerConfig generates the Alertmanager configuration, and warns about severities that would not
-// notify anyone.
+// alertmanagerConfig generates the Alertmanager configuration, and says which alerts would page
+// unexpectedly, or notify nobody.
 func alertmanagerConfig(stderr io.Writer, c *config.File, exporter *url.URL, secretsDir string) (*rules.Delivery, error) {
 	d, err := rules.Alertmanager(c.Alerts(), rules.DeliveryOptions{ConsoleURL: exporter.String(), SecretsDir: secretsDir, Site: c.Prometheus()})
 	if errors.Is(err, rules.ErrSecrets) {
 		return nil, fmt.Errorf("%w; use --out=DIR", err)
+	}
+
+	if len(c.Alerts().NoPaging) > 0 {
+		fmt.Fprintf(stderr, "etcd-monitor: alerts.no_paging misses the native and API server alerts of targets without a %s label, "+
+			"because they are named after their job: list that name too\n", c.Prometheus().Label())
 	}
 
 	fate := "will only be written to etcd-monitor's log"
@@ -146,7 +151,7 @@ func unroutedSeverities(c *config.File) []string {
 	for _, severity := range config.Severities {
 		hasRoute := slices.ContainsFunc(c.Values(), func(v config.Value) bool { return v.Key == "alerts.routes."+severity })
 		onlyLogged := slices.Equal(alerts.Routes[severity], []string{"console"}) && config.UsesBundledReceiver(alerts, "console")
-		if (onlyLogged || alerts.CatchAll() == "") && !hasRoute && !amrouting.HasCustomRouteFor(alerts, severity) {
+		if (onlyLogged || alerts.CatchAll() == "") && !hasRoute && !amrouting.CustomRoutesDeliver(alerts, severity) {
 			unrouted = append(unrouted, severity)
 		}
 	}

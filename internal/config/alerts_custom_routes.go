@@ -21,21 +21,21 @@ type CustomRoutes struct {
 func (f *File) CustomRoutesFile() string { return f.c.doc.filename(customRoutesKey) }
 
 // WithCustomRoutes returns the configuration with the site's own routes, after the checks that Load has had to
-// postpone. [File.Ignored] includes their warnings.
-func (f *File) WithCustomRoutes(routes CustomRoutes) (*File, error) {
+// postpone. It returns the warnings of those checks only.
+func (f *File) WithCustomRoutes(routes CustomRoutes) (*File, []Warning, error) {
 	d := *f.c.doc
-	d.warnings, d.ignored = slices.Clone(d.warnings), slices.Clone(d.ignored)
+	d.warnings, d.ignored = nil, slices.Clone(d.ignored)
 	d.customRoutes = routes
 
 	d.checkRoutes()
 	if len(d.problems) > 0 {
-		return nil, sortProblems(d.problems)
+		return nil, nil, sortProblems(d.problems)
 	}
 	d.warnRoutes()
 
 	completed := *f.c
 	completed.doc = &d
-	return &File{&completed}, nil
+	return &File{&completed}, d.warnings, nil
 }
 
 // CustomRoutesOf returns the site's own routes. It is a function because the methods of Alerts are public API.

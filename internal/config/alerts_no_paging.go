@@ -52,11 +52,9 @@ func (d *document) warnNoPaging(a Alerts) {
 	}
 
 	s := d.settings[noPagingKey]
-	uncovered := slices.DeleteFunc(slices.Clone(a.customRoutes.Used), func(receiver string) bool {
-		return slices.Contains(Channels, receiver) || !slices.Contains(a.customRoutes.Defined, receiver)
-	})
+	uncovered := slices.DeleteFunc(slices.Clone(a.customRoutes.Defined), func(receiver string) bool { return receiver == "pagerduty" })
 	if len(uncovered) > 0 {
-		d.warnNoEffect(s.origin, noPagingKey, "does not cover these receivers of %s: %s; if one of them pages, exclude the clusters in its routes",
+		d.warnNoEffect(s.origin, noPagingKey, "does not cover these receivers of %s: %s; if one of them pages, keep these clusters from it with a route",
 			customRoutesKey, strings.Join(mapSlice(uncovered, Quote), ", "))
 	}
 

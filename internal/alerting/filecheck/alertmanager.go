@@ -31,6 +31,9 @@ func Alertmanager(file string) error {
 func AlertmanagerWithWarnings(file string) (warnings config.Problems, _ error) {
 	c := newAMChecker(file)
 	top := c.parseMapping()
+	if top == nil && len(c.problems) == 0 {
+		c.addProblem(nil, "", "must be a mapping")
+	}
 	if top == nil {
 		return nil, c.err()
 	}
@@ -58,13 +61,10 @@ func newAMChecker(file string) *amChecker {
 	return c
 }
 
-// parseMapping returns the file's first document, or nil if that is not a mapping.
+// parseMapping returns the file's first document, or nil if that is not a mapping. An empty file is no problem yet.
 func (c *amChecker) parseMapping() *yaml.Node {
 	docs := c.parseDocuments()
-	switch {
-	case len(docs) == 0 && len(c.problems) == 0:
-		c.addProblem(nil, "", "must be a mapping")
-	case len(docs) > 1:
+	if len(docs) > 1 {
 		c.addProblem(docs[1], "", "Alertmanager reads only the first YAML document and ignores everything from here on")
 	}
 

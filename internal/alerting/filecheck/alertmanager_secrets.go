@@ -34,8 +34,9 @@ func (c *amChecker) checkSecretName(n *yaml.Node, path, key string) {
 	case config.LooksLikeSecret(n.Value):
 		c.addProblem(n, path, "is a URL or key, not the name of a file")
 	case dependsOnWorkingDirectory(n.Value, path):
-		c.suspects.addProblem(n, path, "%s: use an absolute path, because Alertmanager resolves this "+
-			"path against its working directory instead of this file's directory", n.Value)
+		// The value is not quoted, because it may be the secret itself.
+		c.suspects.addProblem(n, path, "use an absolute path, because Alertmanager resolves this "+
+			"path against its working directory instead of this file's directory")
 	}
 }
 

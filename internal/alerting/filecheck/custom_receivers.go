@@ -3,6 +3,7 @@ package filecheck
 import (
 	"bytes"
 	"context"
+	"net/url"
 	"slices"
 	"strings"
 	texttemplate "text/template"
@@ -15,7 +16,7 @@ import (
 )
 
 // requiredSettings lists the settings without which Alertmanager refuses an integration, from its config package.
-// Each is a list of alternatives, which may also be given as files. The rarer integrations are left to amtool.
+// Each is a list of alternatives, which may also be given as files. Any further rules are left to amtool.
 var requiredSettings = map[string][]string{
 	"discord_configs":    {"webhook_url"},
 	"email_configs":      {"to", "from", "smarthost"},
@@ -44,6 +45,8 @@ func (c *routesChecker) checkOwnReceivers(ctx context.Context) {
 			c.addProblem(receiver, path, "the receiver %s cannot be replaced, because the helper alerts depend on it: choose another name", name)
 		case slices.Contains(config.Channels, name) && !HasIntegration(receiver):
 			c.suspects.addProblem(receiver, path, "replaces the channel %s, but has no integration, so the pages and warnings for it reach nobody", name)
+		case name == "webhook" && c.alerts.WatchdogFile == "" && yamlnode.Get(receiver, "webhook_configs") == nil:
+			c.suspects.addProblem(receiver, path, "also gets EtcdMonitorWatchdog every five minutes: set alerts.watchdog_url_file, or replace another channel")
 		}
 		yamlnode.Walk(receiver, yaml.MappingNode, path, "", c.checkIntegration)
 		yamlnode.Walk(receiver, yaml.MappingNode, path, "", c.checkHTTPConfig)
@@ -61,6 +64,15 @@ func HasIntegration(receiver *yaml.Node) (has bool) {
 		has = has || strings.HasSuffix(key.Value, "_configs") && len(value.Content) > 0
 	})
 	return has
+}
+
+// NamesMailServer reports whether a file of custom routes has a mail server of its own. The global section then has
+// no login, because Alertmanager would offer it to that server too, and so its server is of no use to the file.
+func NamesMailServer(top *yaml.Node) bool {
+	hasServer := func(email *yaml.Node) bool { return yamlnode.Text(email, "smarthost") != "" }
+	return slices.ContainsFunc(yamlnode.Items(yamlnode.Get(top, "receivers")), func(receiver *yaml.Node) bool {
+		return slices.ContainsFunc(yamlnode.Items(yamlnode.Get(receiver, "email_configs")), hasServer)
+	})
 }
 
 func (c *routesChecker) checkIntegration(n *yaml.Node, path, key string) {
@@ -89,7 +101,7 @@ func (c *routesChecker) checkIntegration(n *yaml.Node, path, key string) {
 func (c *routesChecker) isGlobal(integration, setting string) bool {
 	switch integration {
 	case "email_configs":
-		return c.alerts.Email.Enabled && setting != "to"
+		return c.alerts.Email.Enabled && (setting == "from" || setting == "smarthost" && !NamesMailServer(c.Top))
 	case "slack_configs":
 		return c.alerts.Slack.Enabled
 	}
@@ -97,7 +109,7 @@ func (c *routesChecker) isGlobal(integration, setting string) bool {
 }
 
 func (c *routesChecker) checkReceiverValue(n *yaml.Node, path, key string) {
-	if c.types[n].isSecret && n.Value != "" {
+	if c.types[n].isSecret && n.Value != "" || hasPassword(n.Value) {
 		c.suspects.addProblem(n, path, "is a secret, and becomes readable by all users in the rendered files: "+
 			"put it into a file on the Alertmanager host, or restrict their directory")
 	}
@@ -108,6 +120,15 @@ func (c *routesChecker) checkReceiverValue(n *yaml.Node, path, key string) {
 	if _, err := texttemplate.New("").Funcs(texttemplate.FuncMap(template.DefaultFuncs)).Parse(n.Value); err != nil {
 		c.addProblem(n, path, "is not a valid template: %s", trimTemplateError(err))
 	}
+}
+
+func hasPassword(address string) bool {
+	u, err := url.Parse(address)
+	if err != nil {
+		return false
+	}
+	_, has := u.User.Password()
+	return has
 }
 
 // loadTemplates returns Alertmanager's default templates and the bundled ones.

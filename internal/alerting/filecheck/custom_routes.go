@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/prometheus/alertmanager/pkg/labels"
@@ -26,6 +27,10 @@ func CustomRoutes(file string, a config.Alerts, templates map[string][]byte) (co
 	c.suspects = &checker{file: file}
 
 	top := c.parseMapping()
+	if top == nil && len(c.problems) == 0 {
+		c.suspects.addProblem(nil, "", "has no effect: the file is empty")
+		top = yamlnode.Mapping()
+	}
 	if top == nil {
 		return config.CustomRoutes{}, nil, c.err()
 	}
@@ -146,12 +151,18 @@ func (c *routesChecker) checkTimeIntervals() {
 func (c *routesChecker) checkTimeRange(key, value *yaml.Node, path string) {
 	err := yamlnode.Mapping(key.Value, value).Decode(&timeinterval.TimeInterval{})
 	switch {
+	case err == nil && slices.ContainsFunc(value.Content, endsOnSunday):
+		c.suspects.addProblem(value, path, "Alertmanager 0.25 refuses a range that ends on Sunday, with which its week begins: list that day separately")
 	case err == nil:
 	case key.Value == "location" && !hasTimeZones():
 		c.suspects.addProblem(value, path, "was not checked, because this host has no database of time zones")
 	default:
 		c.addProblem(value, path, "%s", decodingReason(err))
 	}
+}
+
+func endsOnSunday(days *yaml.Node) bool {
+	return strings.HasSuffix(strings.ToLower(days.Value), ":sunday")
 }
 
 func hasTimeZones() bool {

@@ -91,7 +91,9 @@ func prefixName(n *yaml.Node, key string) {
 // detachFromGlobal makes a bundled receiver independent of the global section in the user's file.
 func detachFromGlobal(receiver, global *yaml.Node) {
 	for _, email := range yamlnode.Items(yamlnode.Get(receiver, "email_configs")) {
-		yamlnode.Set(email, "require_tls", true) // Set explicitly, as the user's global section may turn it off.
+		if yamlnode.Get(email, "require_tls") == nil {
+			yamlnode.Set(email, "require_tls", true) // Set explicitly, as the user's global section may turn it off.
+		}
 	}
 	inheritGlobal(global, "smtp_", yamlnode.Get(receiver, "email_configs"))
 	inheritGlobal(global, "slack_", yamlnode.Get(receiver, "slack_configs"))

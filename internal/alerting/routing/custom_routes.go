@@ -11,8 +11,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// LoadCustomRoutes returns the configuration with the content of alerts.custom_routes_file, and the warnings about
-// that file. Its receivers may use the given template files.
+// LoadCustomRoutes returns the configuration with the content of alerts.custom_routes_file, and the warnings that
+// depend on that file. Its receivers may use the given template files.
 func LoadCustomRoutes(c *config.File, templates map[string][]byte) (*config.File, []config.Warning, error) {
 	file := c.CustomRoutesFile()
 	if file == "" {
@@ -23,11 +23,11 @@ func LoadCustomRoutes(c *config.File, templates map[string][]byte) (*config.File
 	if err != nil {
 		return nil, nil, err
 	}
-	if c, err = c.WithCustomRoutes(routes); err != nil {
+	c, warnings, err := c.WithCustomRoutes(routes)
+	if err != nil {
 		return nil, nil, err
 	}
 
-	var warnings []config.Warning
 	for _, doubt := range doubts {
 		warnings = append(warnings, config.Warning(doubt))
 	}
@@ -47,11 +47,24 @@ func customList(a config.Alerts, key string) []*yaml.Node {
 // entries, so that the site's settings pass unchanged.
 func (r *renderer) addCustomDefinitions() {
 	receivers := yamlnode.Get(r.root, "receivers")
+	if filecheck.NamesMailServer(config.CustomRoutesOf(r.alerts).Top) && r.alerts.Email.Enabled {
+		r.confineMailSettings(receivers.Content)
+	}
 	receivers.Content = append(receivers.Content, customList(r.alerts, "receivers")...)
 
 	if intervals := customList(r.alerts, "time_intervals"); len(intervals) > 0 {
 		yamlnode.Set(r.root, "time_intervals", yamlnode.Sequence(intervals...))
 	}
+}
+
+// confineMailSettings moves the login and the TLS setting of the email channel from the global section to its
+// receiver. Otherwise, Alertmanager would apply them to the site's own mail servers.
+func (r *renderer) confineMailSettings(bundled []*yaml.Node) {
+	global := yamlnode.Get(r.root, "global")
+	for _, receiver := range bundled {
+		inheritGlobal(global, "smtp_", yamlnode.Get(receiver, "email_configs"))
+	}
+	yamlnode.Drop(global, "smtp_auth_username", "smtp_auth_password_file", "smtp_require_tls")
 }
 
 // addCustomCatchAll lets the site's routes see the alerts that have no known severity. The catch-all channel gets

@@ -17,8 +17,8 @@ import (
 )
 
 const (
+	noConsole     = "\n  console: {enabled: false}"
 	slackAndPager = `
-  console: {enabled: false}
   slack: {enabled: true, webhook_url_file: /slack}
   pagerduty: {enabled: true, integration_key_file: /pager}`
 	hook   = "webhook_configs: [{url_file: /url}]"
@@ -46,7 +46,7 @@ func loadRoutes(t testing.TB, alerts, routes string) (*config.File, string, erro
 	}
 
 	var lines []string
-	for _, w := range slices.Concat(c.Ignored(), warnings) {
+	for _, w := range warnings {
 		lines = append(lines, strings.TrimPrefix(w.String(), dir+string(filepath.Separator)))
 	}
 	return c, strings.Join(lines, "\n"), nil
@@ -68,7 +68,7 @@ func TestCustomRoutesComeBeforeChannels(t *testing.T) {
 		want           map[string]string // receivers by labels
 	}{
 		"a copy, and a route that stops": {
-			alerts: slackAndPager,
+			alerts: noConsole + slackAndPager,
 			routes: `
 routes:
   - {matchers: [owner = dba], receiver: dba, continue: true}
@@ -85,7 +85,7 @@ receivers: [{name: dba, ` + hook + `}]` + office,
 			},
 		},
 		"a route for everything": {
-			alerts: slackAndPager + "\n  watchdog_url_file: /watchdog",
+			alerts: noConsole + slackAndPager + "\n  watchdog_url_file: /watchdog",
 			routes: "routes: [{receiver: all}]\nreceivers: [{name: all, " + hook + "}]",
 			want: map[string]string{
 				"severity=critical": "all", "severity=none": "nobody", "severity=none alertname=EtcdMonitorWatchdog": "watchdog",
@@ -102,7 +102,7 @@ receivers: [{name: dba, ` + hook + `}]` + office,
 			},
 		},
 		"a cluster that does not page": {
-			alerts: slackAndPager + "\n  no_paging: [staging]",
+			alerts: noConsole + slackAndPager + "\n  no_paging: [staging]",
 			routes: `
 routes:
   - match_re: {owner: db.}
@@ -201,9 +201,22 @@ receivers:
 	}
 }
 
+func TestOwnMailServerDoesNotGetLoginOfChannel(t *testing.T) {
+	const channel = "\n  email: {enabled: true, smtp_server: 'mail:465', from: f@example.com, to: [t@example.com], username: ops, password_file: /p}"
+	d := renderRoutes(t, channel, "receivers: [{name: slack, email_configs: [{to: a@example.com, smarthost: 'other:587'}]}]", promql.Site{})
+	additions, err := d.Additions("*.tmpl")
+	etcdtest.OK(t, err)
+
+	for _, text := range []string{string(d.Config), string(additions)} {
+		keepsOwn := strings.Contains(text, " auth_username: ops") && strings.Contains(text, " require_tls: false")
+		if !keepsOwn || strings.Contains(text, "smtp_auth") || strings.Contains(text, "smtp_require_tls") {
+			t.Errorf("want the login and TLS setting in the channel's receiver only:\n%s", text)
+		}
+	}
+}
+
 // mistakes maps files of custom routes to the beginning of their error.
 var mistakes = map[string]string{
-	"":                                       "routes.yml: must be a mapping",
 	"route:\n  receiver: slack":              "routes.yml:1:1: route: unknown key",
 	"routes: [":                              "routes.yml:2:1: invalid YAML",
 	"routes: &a [{routes: *a}]":              "routes.yml:1:",
@@ -278,6 +291,11 @@ func TestWarningsAboutCustomRoutes(t *testing.T) {
 			routes: "routes: [{matchers: [alertname = EtcdMemberDown], receiver: nobody}]", want: lost + " such as EtcdMemberDown",
 		},
 		{alerts: staging, routes: "routes:\n- receiver: nobody\n  routes: [{matchers: [severity = critical], receiver: pagerduty}]", want: lost},
+		{routes: "routes:\n- {matchers: [a != b], receiver: slack}\n- {receiver: nobody}", want: "routes.yml:3:3: " + lost},
+		{
+			alerts: "\n  routes: {critical: [console]}",
+			routes: "routes: [{receiver: pagerduty, active_time_intervals: [office], continue: true}]" + office, want: lost,
+		},
 
 		{routes: "routes: [{receiver: nobody, routes: [{matchers: [severity = critical], receiver: pagerduty}]}]"},
 		{routes: "routes: [{matchers: [alertname = EtcdMemberDown], receiver: nobody}]"},
@@ -290,7 +308,13 @@ func TestWarningsAboutCustomRoutes(t *testing.T) {
 		{alerts: staging, routes: "routes: [{receiver: dba}]" + dba, want: `alerts.no_paging: does not cover these receivers of alerts.custom_routes_file: "dba"`},
 		{alerts: staging + "\n  routes: {critical: [slack]}", routes: "routes: [{receiver: pagerduty}]"},
 		{alerts: staging + "\n  routes: {critical: [slack]}", routes: "routes: []", want: "alerts.no_paging: has no effect"},
+		{alerts: staging, routes: "receivers: [{name: email, " + hook + "}]", want: `does not cover these receivers of alerts.custom_routes_file: "email"`},
 
+		{routes: "# none yet", want: "the file is empty"},
+		{routes: "time_intervals: [{name: a, time_intervals: [{weekdays: ['saturday:sunday']}]}]", want: "0.25 refuses"},
+		{routes: "receivers: [{name: webhook, slack_configs: [{}]}]", want: "also gets EtcdMonitorWatchdog"},
+		{routes: "receivers: [{name: email, slack_configs: [{api_url_file: hidden}]}]", want: "use an absolute path"},
+		{routes: "receivers: [{name: email, slack_configs: [{http_config: {proxy_url: 'http://a:hidden@b'}}]}]", want: "proxy_url: is a secret"},
 		{routes: dba, want: "routes.yml:2:13: receivers[0]: has no effect"},
 		{routes: "receivers: [{name: slack, " + hook + "}]", want: "alerts.slack.enabled: the receiver slack"},
 		{routes: "receivers: [{name: email}]", want: "has no integration"},

@@ -18,22 +18,17 @@ import (
 // bundled page to the alerts that the route matches, and follows them through all routes as Alertmanager would.
 func lostPageWarnings(c *config.File) []config.Warning {
 	a := c.Alerts()
-	finder := lostPageFinder{alerts: a, file: c.CustomRoutesFile()}
+	finder := lostPageFinder{alerts: a, file: c.CustomRoutesFile(), pages: pagesOf(c)}
 
-	// The last route stands for the channels. Other checks say if those notify nobody.
-	routes := append(customList(a, "routes"), yamlnode.Mapping())
-
-	finder.routes = routes
-	finder.search(finder.routes, "", pagesOf(c))
-
+	finder.searchBefore(config.ChannelsFor(a, "critical"), customList(a, "routes"))
 	if len(a.NoPaging) > 0 {
-		finder.routes = withoutPagerDuty(routes, "")
-		finder.search(finder.routes, "", pagesOf(c))
+		finder.searchBefore(config.NoPagingChannelsFor(a, "critical"), withoutPagerDuty(customList(a, "routes"), ""))
 	}
 	return finder.warnings
 }
 
-// A sample stands for some alerts. A label that it does not know is absent, unless a condition is assumed for it.
+// A sample stands for some alerts. It matches a condition only if they all do: the label is known, or the
+// condition is assumed.
 type sample struct {
 	known   map[string]string
 	assumed []string
@@ -72,7 +67,10 @@ func (s sample) narrow(route *yaml.Node) (sample, bool) {
 
 func (s sample) matches(route *yaml.Node) bool {
 	return !slices.ContainsFunc(matchersOf(route), func(m *labels.Matcher) bool {
-		return !m.Matches(s.known[m.Name]) && !slices.Contains(s.assumed, m.String())
+		if value, isKnown := s.known[m.Name]; isKnown {
+			return !m.Matches(value)
+		}
+		return !slices.Contains(s.assumed, m.String())
 	})
 }
 
@@ -106,8 +104,15 @@ func (s sample) ends(routes []*yaml.Node, inherited string) (all []end) {
 type lostPageFinder struct {
 	alerts   config.Alerts
 	file     string
-	routes   []*yaml.Node
+	pages    []sample
+	routes   []*yaml.Node // the site's routes and the channels
 	warnings []config.Warning
+}
+
+// searchBefore judges the site's routes, which the given channels follow.
+func (f *lostPageFinder) searchBefore(channels []string, routes []*yaml.Node) {
+	f.routes = slices.Concat(routes, channelRoutes(channels))
+	f.search(routes, "", f.pages)
 }
 
 // search judges the routes and their descendants, which only the given pages can reach.
@@ -145,7 +150,7 @@ func (f *lostPageFinder) judge(suspect end, pages []sample) {
 	if !f.notifies(suspect) {
 		why = fmt.Sprintf("because the receiver %q notifies nobody", suspect.receiver)
 	}
-	message := fmt.Sprintf(`this route can keep a page such as %s from everybody, %s: match severity="warning", or let the page continue`,
+	message := fmt.Sprintf(`this route can keep a page such as %s from everybody, %s: match severity="warning", or let it continue to a channel that notifies`,
 		pages[lost].known["alertname"], why)
 	f.warnings = append(f.warnings, config.Warning{Origin: origin, Message: message})
 }
@@ -181,8 +186,9 @@ func (f *lostPageFinder) notifies(e end) bool {
 	return !slices.Contains([]string{"nobody", "watchdog", "console"}, e.receiver)
 }
 
-// HasCustomRouteFor reports whether one of the site's routes takes an alert for its severity alone.
-func HasCustomRouteFor(a config.Alerts, severity string) bool {
+// CustomRoutesDeliver reports whether the site's routes bring every alert of a severity to a person.
+func CustomRoutesDeliver(a config.Alerts, severity string) bool {
 	alert := sample{known: map[string]string{"severity": severity}}
-	return len(alert.ends(customList(a, "routes"), "")) > 0
+	finder := lostPageFinder{alerts: a}
+	return finder.alwaysNotify(alert.ends(customList(a, "routes"), ""))
 }
