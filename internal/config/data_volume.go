@@ -32,12 +32,31 @@ func (f *File) DataVolumes() (all []DataVolume) {
 	return all
 }
 
-// warnNoDataVolume warns about changes to the alerts that exist only for a data volume, if there is none.
-func (d *document) warnNoDataVolume() {
-	if slices.ContainsFunc(d.clusterPaths(), func(path string) bool { return d.hasValue(path + ".data_volume") }) {
+// VolumeLabel tells the volumes of a host apart. It is reserved only if a cluster has a data volume, because other
+// configurations may already use it.
+const VolumeLabel = "mountpoint"
+
+// checkDataVolumes checks the settings that depend on whether any cluster has a data volume.
+func (d *document) checkDataVolumes() {
+	if !slices.ContainsFunc(d.clusterPaths(), func(path string) bool { return d.hasValue(path + ".data_volume") }) {
+		d.warnNoDataVolume()
 		return
 	}
 
+	const taken = "the alerts for data_volume use the label " + VolumeLabel + ": choose another name"
+	if get[string](d, "prometheus.cluster_label") == VolumeLabel {
+		d.refuse("prometheus.cluster_label", taken)
+	}
+	if slices.Contains(get[[]string](d, "prometheus.keep_labels"), VolumeLabel) {
+		d.refuse("prometheus.keep_labels", taken)
+	}
+	for _, r := range get[[]CustomRule](d, customRulesKey) {
+		d.refuse(r.path+".labels."+VolumeLabel, taken)
+	}
+}
+
+// warnNoDataVolume warns about changes to the alerts that exist only for a data volume.
+func (d *document) warnNoDataVolume() {
 	for _, r := range get[[]CustomRule](d, customRulesKey) {
 		if strings.HasPrefix(r.Alert.Name, "EtcdDataVolume") {
 			d.warnNoEffect(d.sections[r.path], r.path, "has no effect: no cluster has the key data_volume")

@@ -55,7 +55,7 @@ func (d *document) load(data []byte, isFile bool, o Overrides) (*File, []Warning
 
 	d.crossCheck(f.clusters)
 	d.checkPrometheus(f.clusters)
-	d.warnNoDataVolume()
+	d.checkDataVolumes()
 	d.checkAlerts()
 	d.checkRoutes()
 	d.checkPlaceholders()

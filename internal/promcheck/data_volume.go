@@ -31,7 +31,7 @@ func (f *facts) expectVolumes(volumes []config.DataVolume, custom ...config.Cust
 	if err != nil {
 		return err
 	}
-	set.alertLabels = append(f.site.Identity(), "instance", "mountpoint")
+	set.alertLabels = append(f.site.Identity(), "instance", config.VolumeLabel)
 
 	f.volumes = &volumeFacts{set: &setFacts{ruleSet: set}, configured: volumes, matched: make([][]sample, len(volumes))}
 	f.sets = append(f.sets, f.volumes.set)

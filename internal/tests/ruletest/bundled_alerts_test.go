@@ -77,7 +77,8 @@ func TestAlertTableMatchesRules(t *testing.T) {
 		rows.WriteString(alertTableRow(g.describe(t, byKey[key])))
 	}
 
-	text, err := format.Source(fmt.Appendf(nil, alertTableForm, rows.String(), g.labelNames(), sortedSet(helpers)))
+	reserved := slices.DeleteFunc(g.labelNames(), func(name string) bool { return name == config.VolumeLabel })
+	text, err := format.Source(fmt.Appendf(nil, alertTableForm, rows.String(), reserved, sortedSet(helpers)))
 	etcdtest.OK(t, err)
 	golden.Check(t, "../internal/config/bundled_alerts_table.go", text)
 }

@@ -53,7 +53,7 @@ func TestGroupingAndJoinLabelsAreReserved(t *testing.T) {
 	for _, file := range ruleFiles {
 		for _, list := range lists.FindAllStringSubmatch(read(t, file), -1) {
 			for label := range strings.SplitSeq(list[1]+list[2], ", ") {
-				if label != promql.Cluster && !slices.Contains(config.TakenLabels, label) {
+				if label != promql.Cluster && label != config.VolumeLabel && !slices.Contains(config.TakenLabels, label) {
 					t.Errorf("%s uses the label %s: add it to config.TakenLabels", file, label)
 				}
 			}
