@@ -64,9 +64,7 @@ func (s *snapshotRestore) run(ctx context.Context, site platform.Site, stdout, s
 		return err
 	}
 
-	named, isNamed := s.namedCluster(ctx)
-	usesConnection := isNamed && s.target.output != "json"
-	s.target.Warn(stderr, unusedConnectionFlags(!usesConnection), unprintedFlags(usesConnection))
+	named, isNamed := s.clusterForLastStep(ctx, stderr)
 
 	r, err := s.plan(ctx, stderr)
 	if err != nil {
@@ -119,26 +117,40 @@ func (s *snapshotRestore) run(ctx context.Context, site platform.Site, stdout, s
 	return err
 }
 
-// namedCluster returns the cluster that the user has named, if any. The last step must read the data back from it,
-// rather than from another etcd on this host.
-func (s *snapshotRestore) namedCluster(ctx context.Context) (_ config.Cluster, isNamed bool) {
+// clusterForLastStep returns the cluster that the user has named, if any. The last step must read the data back from
+// it, rather than from another etcd on this host. A broken configuration must not block a restore, so it only warns.
+func (s *snapshotRestore) clusterForLastStep(ctx context.Context, stderr io.Writer) (_ config.Cluster, isNamed bool) {
+	c, isNamed, err := s.namedCluster(ctx)
+	printsSteps := s.target.output != "json"
+	if err != nil && printsSteps {
+		reason := strings.ReplaceAll(err.Error(), "\n", "; ")
+		s.target.Print(stderr, []config.Warning{{Message: "the last step ignores the settings for the connection: " + reason}})
+		return c, false
+	}
+
+	usesConnection := isNamed && printsSteps
+	s.target.Warn(stderr, unusedConnectionFlags(!usesConnection), unprintedFlags(usesConnection))
+	return c, isNamed
+}
+
+func (s *snapshotRestore) namedCluster(ctx context.Context) (_ config.Cluster, isNamed bool, _ error) {
 	t := s.target
 	c, err := t.configuredCluster(ctx)
-	if err != nil { // A broken configuration must not block a restore.
-		return c, false
+	if err != nil {
+		return c, false, err
 	}
 
 	// The step asks for the password itself.
 	anonymous := *t
 	anonymous.user, anonymous.token = "", ""
 	if c, err = anonymous.withFlags(ctx, c); err != nil {
-		return c, false
+		return c, false, err
 	}
 	user, _, _ := strings.Cut(t.user, ":")
 	c.Auth.Username = cmp.Or(user, c.Auth.Username)
 
 	isInFile := t.file != "" && t.loadedConfig != nil && t.loadedConfig.HasExplicitEndpoints()
-	return c, t.local || t.Has("endpoints") || isInFile
+	return c, t.local || t.Has("endpoints") || isInFile, nil
 }
 
 // ctlAfter returns the ctl command prefix for the cluster c, once it has been restored with the planned members.

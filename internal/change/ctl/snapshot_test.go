@@ -104,6 +104,11 @@ func TestRestoreStepsCountKeysOfConfiguredCluster(t *testing.T) {
 	if !strings.Contains(out, "--cluster=east") || strings.Contains(out, "--local") {
 		t.Errorf("the plan may count the keys of another cluster: %s%s", out, errs)
 	}
+
+	code, _, errs := runArgs(t, "--endpoints=ftp://a:1", "snapshot", "restore", filepath.Join(dir, "a.db"))
+	if code != cli.ExitOK || !strings.Contains(errs, "the last step ignores") || !strings.Contains(errs, "ftp") {
+		t.Errorf("a mistake in the endpoints gives exit code %d and no reason: %s", code, errs)
+	}
 }
 
 // If another tool replaces a backup, the record beside it has the members of the old one.
