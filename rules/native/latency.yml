@@ -148,12 +148,12 @@ groups:
           ))[5m:1m])
 
       # This counts minutes with a stall, because one stall may delay several syncs. Each such minute
-      # is recorded for five minutes, so the range of 55 minutes covers an hour. `for` is that of the
-      # exporter's alert, which must arrive in time to mute this one.
+      # is recorded for five minutes, so three within an hour stay in the range until `for` has elapsed.
+      # That is the `for` of the exporter's alert, which must arrive in time to mute this one.
       - alert: EtcdServerMemberStalling
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
-            changes(etcd_server:stall_timestamp_seconds[55m]) + 1 >= 3
+            changes(etcd_server:stall_timestamp_seconds[1h]) + 1 >= 3
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
         for: 5m
         labels: {severity: warning, origin: native, kind: member_stalling, type: high_latency}

@@ -13,7 +13,7 @@ import (
 // minutes, and syncs once per scrape otherwise.
 func stallSeries(member string, interval time.Duration, classic, native bool, minutes ...int) string {
 	var fast, stalls, all, histograms []string
-	for n := range int(40*time.Minute/interval) + 1 {
+	for n := range int(70*time.Minute/interval) + 1 {
 		long := 0
 		for _, m := range minutes {
 			if time.Duration(n)*interval >= time.Duration(m)*time.Minute {
@@ -52,12 +52,14 @@ func TestStallAlertsWorkAtAnyScrapeInterval(t *testing.T) {
 		for _, stored := range [][2]bool{{true, false}, {false, true}, {true, true}} {
 			text += fmt.Sprintf("  - name: every %v, classic and native %v\n    interval: %ds\n    input_series:\n", interval, stored, int(interval.Seconds())) +
 				stallSeries("thrice", interval, stored[0], stored[1], 5, 15, 25) +
+				stallSeries("seldom", interval, stored[0], stored[1], 4, 32, 60) +
 				stallSeries("twice", interval, stored[0], stored[1], 2, 4) + `    promql_expr_test:
-      - eval_time: 40m
+      - eval_time: 70m
         expr: group by (alertname, member) (count_over_time(ALERTS{alertname=~".*MemberStalling",alertstate="firing"}[1h]))
         exp_samples:
           - {value: 1, labels: '{alertname="EtcdMemberStalling",member="thrice"}'}
           - {value: 1, labels: '{alertname="EtcdServerMemberStalling",member="thrice"}'}
+          - {value: 1, labels: '{alertname="EtcdServerMemberStalling",member="seldom"}'}
 `
 		}
 	}

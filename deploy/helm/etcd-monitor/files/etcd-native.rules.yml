@@ -529,7 +529,7 @@ groups:
       - alert: EtcdServerMemberStalling
         expr: |-
           max by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
-            changes(etcd_server:stall_timestamp_seconds[55m]) + 1 >= 3
+            changes(etcd_server:stall_timestamp_seconds[1h]) + 1 >= 3
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
         for: 5m
         labels: {severity: warning, origin: native, kind: member_stalling, type: high_latency}
