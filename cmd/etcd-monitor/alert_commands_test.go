@@ -219,6 +219,16 @@ func TestNativeCommandsFollowPlatform(t *testing.T) {
 	}
 }
 
+func TestNativeCommandsNameMemberBehindExporter(t *testing.T) {
+	labels := map[string]string{"cluster": "prod", "instance": "prod/cp-1", "member": "cp-1"}
+	for name, want := range map[string]string{"talos": "talosctl -n cp-1 logs etcd", "pod": "kubectl logs cp-1 -c etcd"} {
+		commands := expandCommands(t, nativeRules(t, "etcd: {platform: "+name+"}"), labels)
+		if !slices.Contains(commands, want+" | etcd-monitor explain") {
+			t.Errorf("%s: no command begins with %q: %q", name, want, commands)
+		}
+	}
+}
+
 func TestNativeCommandsNeedNoShellOnTalos(t *testing.T) {
 	rendered := nativeRules(t, "etcd: {platform: talos}")
 	if strings.Contains(rendered, ", as root") {

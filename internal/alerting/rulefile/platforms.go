@@ -25,9 +25,10 @@ const (
 
 // These templates name an alert's member on a command line. They drop every character that a shell could
 // interpret. An alert about a whole cluster has no member, so talosctl then uses the nodes of its configuration.
+// The exporter's service discovery names an instance CLUSTER/MEMBER.
 const (
-	talosctl = `talosctl{{ with $labels.instance }} -n {{ reReplaceAll ":[0-9]+$|[^\\w.:-]" "" . }}{{ end }}`
-	podName  = `{{ or $labels.pod "POD" | reReplaceAll "[^\\w.-]" "" }}`
+	talosctl = `talosctl{{ with $labels.instance }} -n {{ reReplaceAll "^.*/|:[0-9]+$|[^\\w.:-]" "" . }}{{ end }}`
+	podName  = `{{ or $labels.pod $labels.member "POD" | reReplaceAll "[^\\w.-]" "" }}`
 )
 
 // Substitute replaces a bundled command on one platform.
@@ -54,7 +55,8 @@ func SubstituteOn(name platform.Name, command string) (_ Substitute, ok bool) {
 		s.Command = strings.Replace(command, bundledJournal, "journalctl -u "+unit+" ", 1)
 	case name == platform.Pod:
 		s.Command = strings.Replace(log, "POD", podName, 1)
-		s.RunOn = "a machine whose kubectl reaches %s, in the namespace of etcd's pods{{ if not $labels.pod }} (POD is one of them){{ end }}"
+		s.RunOn = "a machine whose kubectl reaches %s, in the namespace of etcd's pods" +
+			"{{ if not (or $labels.pod $labels.member) }} (POD is one of them){{ end }}; after a crash, add --previous"
 	case name == platform.Compose:
 		// No label names the service, and explain skips the lines of other programs.
 		s.Command = strings.Replace(log, " SERVICE", "", 1)

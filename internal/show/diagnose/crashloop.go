@@ -39,7 +39,7 @@ func CrashLoop(findings []check.Finding, events []store.Event, now time.Time) st
 	if member != "" {
 		subject = "Member " + member
 	}
-	return fmt.Sprintf("%s went down %d times in the last hour, as in a crash loop.", subject, outages[member])
+	return fmt.Sprintf("%s went down %d times in the last hour. Only the log shows whether it crashed.", subject, outages[member])
 }
 
 // repeatedOutages returns the number of outages of each member that had enough of them for a crash loop. Those of

@@ -115,20 +115,20 @@ openshift:
     run_on: '%s, as root'
 pod:
   journalctl -u etcd --since=-1h | etcd-monitor explain:
-    command: kubectl logs {{ or $labels.pod "POD" | reReplaceAll "[^\\w.-]" "" }} -c etcd | etcd-monitor explain
-    run_on: a machine whose kubectl reaches %s, in the namespace of etcd's pods{{ if not $labels.pod }} (POD is one of them){{ end }}
+    command: kubectl logs {{ or $labels.pod $labels.member "POD" | reReplaceAll "[^\\w.-]" "" }} -c etcd | etcd-monitor explain
+    run_on: a machine whose kubectl reaches %s, in the namespace of etcd's pods{{ if not (or $labels.pod $labels.member) }} (POD is one of them){{ end }}; after a crash, add --previous
   journalctl -u etcd --since=-2h | etcd-monitor explain:
-    command: kubectl logs {{ or $labels.pod "POD" | reReplaceAll "[^\\w.-]" "" }} -c etcd | etcd-monitor explain
-    run_on: a machine whose kubectl reaches %s, in the namespace of etcd's pods{{ if not $labels.pod }} (POD is one of them){{ end }}
+    command: kubectl logs {{ or $labels.pod $labels.member "POD" | reReplaceAll "[^\\w.-]" "" }} -c etcd | etcd-monitor explain
+    run_on: a machine whose kubectl reaches %s, in the namespace of etcd's pods{{ if not (or $labels.pod $labels.member) }} (POD is one of them){{ end }}; after a crash, add --previous
   journalctl -u etcd --since=-15min | etcd-monitor explain:
-    command: kubectl logs {{ or $labels.pod "POD" | reReplaceAll "[^\\w.-]" "" }} -c etcd | etcd-monitor explain
-    run_on: a machine whose kubectl reaches %s, in the namespace of etcd's pods{{ if not $labels.pod }} (POD is one of them){{ end }}
+    command: kubectl logs {{ or $labels.pod $labels.member "POD" | reReplaceAll "[^\\w.-]" "" }} -c etcd | etcd-monitor explain
+    run_on: a machine whose kubectl reaches %s, in the namespace of etcd's pods{{ if not (or $labels.pod $labels.member) }} (POD is one of them){{ end }}; after a crash, add --previous
   journalctl -u etcd --since=-30min | etcd-monitor explain:
-    command: kubectl logs {{ or $labels.pod "POD" | reReplaceAll "[^\\w.-]" "" }} -c etcd | etcd-monitor explain
-    run_on: a machine whose kubectl reaches %s, in the namespace of etcd's pods{{ if not $labels.pod }} (POD is one of them){{ end }}
+    command: kubectl logs {{ or $labels.pod $labels.member "POD" | reReplaceAll "[^\\w.-]" "" }} -c etcd | etcd-monitor explain
+    run_on: a machine whose kubectl reaches %s, in the namespace of etcd's pods{{ if not (or $labels.pod $labels.member) }} (POD is one of them){{ end }}; after a crash, add --previous
   journalctl -u etcd | grep -E 'snapshot' | tail -20:
-    command: kubectl logs {{ or $labels.pod "POD" | reReplaceAll "[^\\w.-]" "" }} -c etcd | etcd-monitor explain
-    run_on: a machine whose kubectl reaches %s, in the namespace of etcd's pods{{ if not $labels.pod }} (POD is one of them){{ end }}
+    command: kubectl logs {{ or $labels.pod $labels.member "POD" | reReplaceAll "[^\\w.-]" "" }} -c etcd | etcd-monitor explain
+    run_on: a machine whose kubectl reaches %s, in the namespace of etcd's pods{{ if not (or $labels.pod $labels.member) }} (POD is one of them){{ end }}; after a crash, add --previous
 rke1:
   journalctl -u etcd --since=-1h | etcd-monitor explain:
     command: docker logs etcd 2>&1 | etcd-monitor explain
@@ -180,38 +180,38 @@ static-pod:
 systemd: {}
 talos:
   etcd-monitor ctl --local census --live=30s:
-    command: talosctl{{ with $labels.instance }} -n {{ reReplaceAll ":[0-9]+$|[^\\w.:-]" "" . }}{{ end }} etcd status; talosctl{{ with $labels.instance }} -n {{ reReplaceAll ":[0-9]+$|[^\\w.:-]" "" . }}{{ end }} logs etcd | etcd-monitor explain
+    command: talosctl{{ with $labels.instance }} -n {{ reReplaceAll "^.*/|:[0-9]+$|[^\\w.:-]" "" . }}{{ end }} etcd status; talosctl{{ with $labels.instance }} -n {{ reReplaceAll "^.*/|:[0-9]+$|[^\\w.:-]" "" . }}{{ end }} logs etcd | etcd-monitor explain
     run_on: a machine whose talosctl reaches %s{{ if not $labels.instance }} (select it with -n){{ end }}
   etcd-monitor ctl --local endpoint status --cluster -w table:
-    command: talosctl{{ with $labels.instance }} -n {{ reReplaceAll ":[0-9]+$|[^\\w.:-]" "" . }}{{ end }} etcd status; talosctl{{ with $labels.instance }} -n {{ reReplaceAll ":[0-9]+$|[^\\w.:-]" "" . }}{{ end }} logs etcd | etcd-monitor explain
+    command: talosctl{{ with $labels.instance }} -n {{ reReplaceAll "^.*/|:[0-9]+$|[^\\w.:-]" "" . }}{{ end }} etcd status; talosctl{{ with $labels.instance }} -n {{ reReplaceAll "^.*/|:[0-9]+$|[^\\w.:-]" "" . }}{{ end }} logs etcd | etcd-monitor explain
     run_on: a machine whose talosctl reaches %s{{ if not $labels.instance }} (select it with -n){{ end }}
   etcd-monitor ctl --local get '' --prefix --count-only -w fields:
-    command: talosctl{{ with $labels.instance }} -n {{ reReplaceAll ":[0-9]+$|[^\\w.:-]" "" . }}{{ end }} etcd status; talosctl{{ with $labels.instance }} -n {{ reReplaceAll ":[0-9]+$|[^\\w.:-]" "" . }}{{ end }} logs etcd | etcd-monitor explain
+    command: talosctl{{ with $labels.instance }} -n {{ reReplaceAll "^.*/|:[0-9]+$|[^\\w.:-]" "" . }}{{ end }} etcd status; talosctl{{ with $labels.instance }} -n {{ reReplaceAll "^.*/|:[0-9]+$|[^\\w.:-]" "" . }}{{ end }} logs etcd | etcd-monitor explain
     run_on: a machine whose talosctl reaches %s{{ if not $labels.instance }} (select it with -n){{ end }}
   etcd-monitor ctl --local lease list | head -1:
-    command: talosctl{{ with $labels.instance }} -n {{ reReplaceAll ":[0-9]+$|[^\\w.:-]" "" . }}{{ end }} etcd status; talosctl{{ with $labels.instance }} -n {{ reReplaceAll ":[0-9]+$|[^\\w.:-]" "" . }}{{ end }} logs etcd | etcd-monitor explain
+    command: talosctl{{ with $labels.instance }} -n {{ reReplaceAll "^.*/|:[0-9]+$|[^\\w.:-]" "" . }}{{ end }} etcd status; talosctl{{ with $labels.instance }} -n {{ reReplaceAll "^.*/|:[0-9]+$|[^\\w.:-]" "" . }}{{ end }} logs etcd | etcd-monitor explain
     run_on: a machine whose talosctl reaches %s{{ if not $labels.instance }} (select it with -n){{ end }}
   etcd-monitor ctl --local member list -w table:
-    command: talosctl{{ with $labels.instance }} -n {{ reReplaceAll ":[0-9]+$|[^\\w.:-]" "" . }}{{ end }} etcd members
+    command: talosctl{{ with $labels.instance }} -n {{ reReplaceAll "^.*/|:[0-9]+$|[^\\w.:-]" "" . }}{{ end }} etcd members
     run_on: a machine whose talosctl reaches %s{{ if not $labels.instance }} (select it with -n){{ end }}
   etcd-monitor ctl --local snapshot save etcd-backups/:
-    command: talosctl{{ with $labels.instance }} -n {{ reReplaceAll ":[0-9]+$|[^\\w.:-]" "" . }}{{ end }} etcd snapshot etcd-$(date +%s).db
+    command: talosctl{{ with $labels.instance }} -n {{ reReplaceAll "^.*/|:[0-9]+$|[^\\w.:-]" "" . }}{{ end }} etcd snapshot etcd-$(date +%s).db
     run_on: a machine whose talosctl reaches %s{{ if not $labels.instance }} (select it with -n){{ end }}
   etcd-monitor diagnose:
-    command: talosctl{{ with $labels.instance }} -n {{ reReplaceAll ":[0-9]+$|[^\\w.:-]" "" . }}{{ end }} etcd status; talosctl{{ with $labels.instance }} -n {{ reReplaceAll ":[0-9]+$|[^\\w.:-]" "" . }}{{ end }} logs etcd | etcd-monitor explain
+    command: talosctl{{ with $labels.instance }} -n {{ reReplaceAll "^.*/|:[0-9]+$|[^\\w.:-]" "" . }}{{ end }} etcd status; talosctl{{ with $labels.instance }} -n {{ reReplaceAll "^.*/|:[0-9]+$|[^\\w.:-]" "" . }}{{ end }} logs etcd | etcd-monitor explain
     run_on: a machine whose talosctl reaches %s{{ if not $labels.instance }} (select it with -n){{ end }}
   journalctl -u etcd --since=-1h | etcd-monitor explain:
-    command: talosctl{{ with $labels.instance }} -n {{ reReplaceAll ":[0-9]+$|[^\\w.:-]" "" . }}{{ end }} logs etcd | etcd-monitor explain
+    command: talosctl{{ with $labels.instance }} -n {{ reReplaceAll "^.*/|:[0-9]+$|[^\\w.:-]" "" . }}{{ end }} logs etcd | etcd-monitor explain
     run_on: a machine whose talosctl reaches %s{{ if not $labels.instance }} (select it with -n){{ end }}
   journalctl -u etcd --since=-2h | etcd-monitor explain:
-    command: talosctl{{ with $labels.instance }} -n {{ reReplaceAll ":[0-9]+$|[^\\w.:-]" "" . }}{{ end }} logs etcd | etcd-monitor explain
+    command: talosctl{{ with $labels.instance }} -n {{ reReplaceAll "^.*/|:[0-9]+$|[^\\w.:-]" "" . }}{{ end }} logs etcd | etcd-monitor explain
     run_on: a machine whose talosctl reaches %s{{ if not $labels.instance }} (select it with -n){{ end }}
   journalctl -u etcd --since=-15min | etcd-monitor explain:
-    command: talosctl{{ with $labels.instance }} -n {{ reReplaceAll ":[0-9]+$|[^\\w.:-]" "" . }}{{ end }} logs etcd | etcd-monitor explain
+    command: talosctl{{ with $labels.instance }} -n {{ reReplaceAll "^.*/|:[0-9]+$|[^\\w.:-]" "" . }}{{ end }} logs etcd | etcd-monitor explain
     run_on: a machine whose talosctl reaches %s{{ if not $labels.instance }} (select it with -n){{ end }}
   journalctl -u etcd --since=-30min | etcd-monitor explain:
-    command: talosctl{{ with $labels.instance }} -n {{ reReplaceAll ":[0-9]+$|[^\\w.:-]" "" . }}{{ end }} logs etcd | etcd-monitor explain
+    command: talosctl{{ with $labels.instance }} -n {{ reReplaceAll "^.*/|:[0-9]+$|[^\\w.:-]" "" . }}{{ end }} logs etcd | etcd-monitor explain
     run_on: a machine whose talosctl reaches %s{{ if not $labels.instance }} (select it with -n){{ end }}
   journalctl -u etcd | grep -E 'snapshot' | tail -20:
-    command: talosctl{{ with $labels.instance }} -n {{ reReplaceAll ":[0-9]+$|[^\\w.:-]" "" . }}{{ end }} logs etcd | etcd-monitor explain
+    command: talosctl{{ with $labels.instance }} -n {{ reReplaceAll "^.*/|:[0-9]+$|[^\\w.:-]" "" . }}{{ end }} logs etcd | etcd-monitor explain
     run_on: a machine whose talosctl reaches %s{{ if not $labels.instance }} (select it with -n){{ end }}
