@@ -4,9 +4,11 @@ import (
 	"crypto/tls"
 	"fmt"
 	"net/http"
+	"strings"
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
+	"github.com/minio/minio-go/v7/pkg/s3utils"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -16,9 +18,9 @@ import (
 // maxAttempts is the maximum number of times that a request is sent if the store is busy or the connection breaks.
 const maxAttempts = 3
 
-// connect returns a client. It sends no request yet. The client follows no redirects, so
+// connect returns the backend for a whole bucket. It sends no request yet. The client follows no redirects, so
 // signed requests reach only the endpoint that was configured.
-func connect(c config.ObjectStore) (*minio.Client, error) {
+func connect(bucket string, c config.ObjectStore) (*Backend, error) {
 	store, err := access.Find(c)
 	if err != nil {
 		return nil, fmt.Errorf("object store: %w", err)
@@ -36,7 +38,25 @@ func connect(c config.ObjectStore) (*minio.Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("object store %s: %w", store.Endpoint, err)
 	}
-	return client, nil
+	if !store.IsDefault {
+		pinEndpoint(client, bucket)
+	}
+	return &Backend{client: client, keys: store.Keys, bucket: bucket}, nil
+}
+
+// pinEndpoint keeps the client from replacing an Amazon endpoint with the dual-stack name of the region, or with
+// that of us-east-1 if it does not know the region. Its only setting for a fixed host is the one for transfer
+// acceleration, which has no other effect (makeTargetURL in minio-go's api.go).
+//
+// The client rejects that setting for a bucket with dots, and the control endpoint of S3 Express serves no objects.
+// In those cases the client still derives the name from the region, with the endpoint's choice of IP versions.
+func pinEndpoint(client *minio.Client, bucket string) {
+	endpoint := client.EndpointURL()
+	client.SetS3EnableDualstack(strings.Contains(endpoint.Host, "dualstack."))
+
+	if !strings.Contains(bucket, ".") && !s3utils.IsAmazonExpressRegionalEndpoint(*endpoint) {
+		client.SetS3TransferAccelerate(endpoint.Host)
+	}
 }
 
 // newTransport returns an HTTP transport that trusts the CAs in caFile, or the system's CAs if caFile is empty.

@@ -3,12 +3,14 @@ package objectstore
 import (
 	"encoding/pem"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -58,7 +60,7 @@ func TestListErrorsNameTheCause(t *testing.T) {
 func TestS3ErrorCodesAreExplained(t *testing.T) {
 	for code, want := range map[string]string{
 		"ExpiredToken": "the session has expired", "InvalidToken": "session token", "AccessDenied": "do not allow this",
-		"SomethingNew": "what the store says (SomethingNew)",
+		"SomethingNew": "(SomethingNew: what the store says)",
 	} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			w.WriteHeader(http.StatusForbidden)
@@ -70,6 +72,70 @@ func TestS3ErrorCodesAreExplained(t *testing.T) {
 			t.Errorf("%s: %v", code, err)
 		}
 		server.Close()
+	}
+}
+
+func TestEveryErrorQuotesTheStoreWithoutSecrets(t *testing.T) {
+	impatient(t)
+	const token = "session/token+1="
+	for _, code := range append(slices.Collect(maps.Keys(explanations)), "AccessDenied", "NoSuchKey", "InvalidObjectState", "ObjectLocked", "SlowDown", "New") {
+		p := served(t, func(w http.ResponseWriter, r *http.Request) {
+			echo := []string{r.Header.Get("Authorization"), s3test.SecretKey, token, url.QueryEscape(token)}
+			w.WriteHeader(http.StatusForbidden)
+			fmt.Fprintf(w, "<Error><Code>%s</Code><Message>%s\n\u009b lacks kms:Decrypt. AWS4-HMAC-SHA256\n20260101T000000Z\nscope</Message></Error>",
+				code, strings.Join(echo, " "))
+		})
+		t.Setenv("AWS_SESSION_TOKEN", token)
+
+		_, listErr := p.List(t.Context())
+		_, readErr := p.Open(t.Context(), "a.db")
+		for _, err := range []error{listErr, readErr, p.Put(t.Context(), "a.db", strings.NewReader("x"), 1)} {
+			text := fmt.Sprint(err)
+			if !strings.Contains(text, "("+code+": ") || !strings.Contains(text, "lacks kms:Decrypt") {
+				t.Errorf("%s: the reason is missing: %q", code, text)
+			}
+			for _, hidden := range []string{s3test.AccessKey, s3test.SecretKey, token, url.QueryEscape(token), "Signature=", "20260101T", "\n", "\u009b"} {
+				if strings.Contains(text, hidden) {
+					t.Errorf("%s: %q is in %q", code, hidden, text)
+				}
+			}
+		}
+	}
+}
+
+// A presigned URL has the same host as a request, and needs no network.
+func TestConfiguredAmazonEndpointIsKept(t *testing.T) {
+	s3test.SetAWSEnv(t, "http://127.0.0.1:1")
+	t.Setenv("AWS_ENDPOINT_URL", "")
+	host := func(bucket, endpoint, region string) string {
+		p := at(t, "s3://"+bucket, config.ObjectStore{Endpoint: endpoint, Region: region, PathStyle: "true"})
+		u, err := p.client.PresignedGetObject(t.Context(), bucket, "a.db", time.Minute, nil)
+		etcdtest.OK(t, err)
+		return u.Host
+	}
+
+	regional := []string{
+		"s3.eu-west-1.amazonaws.com", "s3.dualstack.eu-west-1.amazonaws.com", "s3-fips.eu-west-1.amazonaws.com",
+		"s3-fips.dualstack.eu-west-1.amazonaws.com", "bucket.vpce-1a-2b.s3.eu-west-1.vpce.amazonaws.com",
+	}
+	others := []string{
+		"s3.amazonaws.com", "s3-eu-west-1.amazonaws.com", "s3-external-1.amazonaws.com", "s3-accelerate.amazonaws.com",
+		"s3.xx-new-1.amazonaws.com", "s3.cn-north-1.amazonaws.com.cn", "s3.eu-west-1.amazonaws.com:8443",
+	}
+	for bucket, endpoints := range map[string][]string{"etcd": slices.Concat(regional, others), "etcd.example": regional} {
+		for _, want := range endpoints {
+			if got := host(bucket, "https://"+want, "eu-west-1"); got != want {
+				t.Errorf("%s: %s, want %s", bucket, got, want)
+			}
+		}
+	}
+
+	if got := host("etcd", "", "eu-west-1"); got != "s3.dualstack.eu-west-1.amazonaws.com" {
+		t.Errorf("without an endpoint: %s", got)
+	}
+	t.Setenv("AWS_ENDPOINT_URL_S3", "https://"+regional[0])
+	if got := host("etcd", "", "eu-west-1"); got != regional[0] {
+		t.Errorf("with AWS_ENDPOINT_URL_S3: %s", got)
 	}
 }
 

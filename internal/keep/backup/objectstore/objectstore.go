@@ -18,6 +18,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup/objectstore/access"
 )
 
 // maxObjects limits the size of a listing, in case the bucket holds many unrelated objects.
@@ -27,6 +28,7 @@ const maxObjects = 100_000
 // A slash separates directories, as in a file system.
 type Backend struct {
 	client  *minio.Client
+	keys    *access.Keys
 	bucket  string
 	root    string // prefix of all names; empty, or ends with a slash
 	pattern string // relative to root; empty means everything
@@ -42,12 +44,11 @@ func At(address string, c config.ObjectStore) (*Backend, error) {
 	if err != nil {
 		return nil, err
 	}
-	client, err := connect(c)
+	b, err := connect(bucket, c)
 	if err != nil {
 		return nil, err
 	}
 
-	b := &Backend{client: client, bucket: bucket}
 	if i := strings.IndexAny(key, `*?[`); i >= 0 {
 		start := strings.LastIndex(key[:i], "/") + 1
 		b.root, b.pattern = key[:start], key[start:]

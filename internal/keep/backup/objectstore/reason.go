@@ -38,7 +38,7 @@ var objectLockedPattern = lazyregexp.New(`(?i)object ?lock|\bWORM\b|retention|le
 
 var errorCodePattern = lazyregexp.New(`^[A-Za-z]`)
 
-// explain wraps err with the action, the location and advice for the user. The result wraps fs.ErrNotExist if
+// explain wraps err with the action, the location, advice and the store's own reason. The result wraps fs.ErrNotExist if
 // the object does not exist, fs.ErrPermission if the access keys do not allow the action, and
 // [backup.ErrArchived] if the object is in an archive storage class.
 func (b *Backend) explain(action, name string, err error) error {
@@ -47,33 +47,39 @@ func (b *Backend) explain(action, name string, err error) error {
 	}
 
 	at := fmt.Sprintf("%s %s at %s", action, b.Path(name), b.client.EndpointURL())
-	r, ok := errors.AsType[minio.ErrorResponse](err)
-	switch {
-	case !ok:
-		if request, ok := errors.AsType[*url.Error](err); ok { // unwrap it, as it repeats the URL with its query
-			err = request.Err
-		}
-		if _, syntax := errors.AsType[*xml.SyntaxError](err); syntax || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-			err = brokenResponseError{reason: "the object store's response is incomplete or is not XML"}
-		}
-		return fmt.Errorf("%s: %w", at, err)
-	case r.Code == "NoSuchKey":
-		return fmt.Errorf("%s: %w", at, fs.ErrNotExist)
-	case r.Code == "InvalidObjectState":
-		return fmt.Errorf("%s: %w: restore the object (for example with aws s3api restore-object) and try again when the restore has finished",
-			at, backup.ErrArchived)
-	case action != "read" && action != "list" && objectLockedPattern.MatchString(r.Code+" "+r.Message):
-		return fmt.Errorf("%s: the object is locked, so it was kept and no space was freed (%s: %s): %w", at, r.Code, r.Message, fs.ErrPermission)
-	case r.StatusCode > 0 && r.StatusCode < http.StatusMultipleChoices && !errorCodePattern.MatchString(r.Code): // the client has put the HTTP status in Code
-		return fmt.Errorf("%s: %w", at, brokenResponseError{reason: "the object store's response is incomplete or is not valid for S3 (" + r.Code + ")"})
-	case r.Code == "AccessDenied":
-		return fmt.Errorf("%s: the access keys do not allow this operation: %w", at, fs.ErrPermission)
-	case explanations[r.Code] != "":
-		return fmt.Errorf("%s: %s (%s)", at, explanations[r.Code], r.Code)
-	case r.StatusCode >= http.StatusInternalServerError || r.StatusCode == http.StatusTooManyRequests: // a failure of the store, not of this object
-		return fmt.Errorf("%s: %w", at, brokenResponseError{reason: fmt.Sprintf("%v (%s)", err, r.Code)})
-	case r.StatusCode >= http.StatusMultipleChoices && r.StatusCode < http.StatusBadRequest:
-		return fmt.Errorf("%s: %s", at, explanations["PermanentRedirect"])
+	if response, ok := errors.AsType[minio.ErrorResponse](err); ok {
+		return fmt.Errorf("%s: %w (%s)", at, classify(action, response), quoteResponse(response, b.keys.Secrets()))
 	}
-	return fmt.Errorf("%s: %w (%s)", at, err, r.Code)
+
+	if request, ok := errors.AsType[*url.Error](err); ok { // unwrap it, as it repeats the URL with its query
+		err = request.Err
+	}
+	if _, syntax := errors.AsType[*xml.SyntaxError](err); syntax || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+		err = brokenResponseError{reason: "the object store's response is incomplete or is not XML"}
+	}
+	return fmt.Errorf("%s: %w", at, err)
+}
+
+// classify returns what an error response means for the user. The result contains none of the store's text.
+func classify(action string, r minio.ErrorResponse) error {
+	switch {
+	case r.Code == "NoSuchKey":
+		return fs.ErrNotExist
+	case r.Code == "InvalidObjectState":
+		return fmt.Errorf("%w: restore the object (for example with aws s3api restore-object) and try again when the restore has finished",
+			backup.ErrArchived)
+	case action != "read" && action != "list" && objectLockedPattern.MatchString(r.Code+" "+r.Message):
+		return fmt.Errorf("the object is locked, so it was kept and no space was freed: %w", fs.ErrPermission)
+	case r.StatusCode > 0 && r.StatusCode < http.StatusMultipleChoices && !errorCodePattern.MatchString(r.Code): // the client has put the HTTP status in Code
+		return brokenResponseError{reason: "the object store's response is incomplete or is not valid for S3"}
+	case r.Code == "AccessDenied":
+		return fmt.Errorf("the access keys do not allow this operation: %w", fs.ErrPermission)
+	case explanations[r.Code] != "":
+		return errors.New(explanations[r.Code])
+	case r.StatusCode >= http.StatusInternalServerError || r.StatusCode == http.StatusTooManyRequests: // a failure of the store, not of this object
+		return brokenResponseError{reason: "the object store is busy or has failed"}
+	case r.StatusCode >= http.StatusMultipleChoices && r.StatusCode < http.StatusBadRequest:
+		return errors.New(explanations["PermanentRedirect"])
+	}
+	return errors.New("the request was rejected")
 }

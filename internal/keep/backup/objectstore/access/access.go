@@ -22,6 +22,7 @@ import (
 // Store holds the settings for connecting to an object store.
 type Store struct {
 	Endpoint  *url.URL
+	IsDefault bool   // no endpoint is configured, so any of Amazon's names for the bucket's region will do
 	Region    string // empty: ask the store
 	PathStyle string // as in [config.ObjectStore]
 	CAFile    string // empty: the CAs of the system

@@ -21,11 +21,11 @@ var (
 
 // store returns the connection settings, without Keys.
 func (p *profiles) store() (Store, error) {
-	endpoint, err := p.storeEndpoint()
+	endpoint, isDefault, err := p.storeEndpoint()
 	if err != nil {
 		return Store{}, err
 	}
-	store := Store{Endpoint: endpoint, PathStyle: p.storeConfig.PathStyle}
+	store := Store{Endpoint: endpoint, IsDefault: isDefault, PathStyle: p.storeConfig.PathStyle}
 
 	// For Amazon S3, ignore a region that comes from a profile: it is only the user's default, and the bucket
 	// may be elsewhere. The AWS CLI would follow a redirect to the bucket's region, but our client looks that
@@ -58,23 +58,22 @@ func (p *profiles) region() setting {
 	return cmp.Or(newSetting("backup.s3.region", p.storeConfig.Region), envSetting("AWS_REGION"), envSetting("AWS_DEFAULT_REGION"), p.selected.section["region"])
 }
 
-// storeEndpoint returns the URL of the store.
-func (p *profiles) storeEndpoint() (*url.URL, error) {
+// storeEndpoint returns the URL of the store, and whether that is the default because none is configured.
+func (p *profiles) storeEndpoint() (endpoint *url.URL, isDefault bool, err error) {
 	s := newSetting("backup.s3.endpoint", p.storeConfig.Endpoint)
 	if !s.isSet() {
-		var err error
 		if s, err = p.endpoint("s3"); err != nil {
-			return nil, err
+			return nil, false, err
 		}
 	}
-	if !s.isSet() {
-		return url.Parse(amazonS3)
+	if s.isSet() {
+		if err := config.CheckStoreURL(s.value, p.storeConfig.AllowHTTP); err != nil {
+			return nil, false, s.errorf("%w", err)
+		}
 	}
 
-	if err := config.CheckStoreURL(s.value, p.storeConfig.AllowHTTP); err != nil {
-		return nil, s.errorf("%w", err)
-	}
-	return url.Parse(s.value)
+	endpoint, err = url.Parse(cmp.Or(s.value, amazonS3))
+	return endpoint, !s.isSet(), err
 }
 
 // endpoint returns the configured endpoint of a service. An unset result means Amazon's default endpoint.

@@ -58,6 +58,14 @@ func (k *Keys) RetrieveWithCredContext(cc *credentials.CredContext) (credentials
 	return keys, nil
 }
 
+// Secrets returns the parts of the most recently used keys, so that callers can keep them out of messages.
+func (k *Keys) Secrets() []string {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+
+	return []string{k.keys.SessionToken, k.keys.SecretAccessKey, k.keys.AccessKeyID}
+}
+
 // current returns the keys for the current contents of the files, from the cache if possible.
 func (k *Keys) current(ctx context.Context, client *http.Client) (credentials.Value, error) {
 	k.mu.Lock()
@@ -91,7 +99,7 @@ func (k *Keys) current(ctx context.Context, client *http.Client) (credentials.Va
 // fetch fetches new keys. It fails if the profile's endpoint has changed, because the keys would be for
 // another store.
 func (k *Keys) fetch(ctx context.Context, client *http.Client, p *profiles) (credentials.Value, error) {
-	endpoint, err := p.storeEndpoint()
+	endpoint, _, err := p.storeEndpoint()
 	if err != nil {
 		return credentials.Value{}, err
 	}

@@ -112,7 +112,7 @@ func (p *profiles) newCall(arn, session, duration setting) (*stsCall, error) {
 
 // tokenService returns the STS endpoint at which to assume a role.
 func (p *profiles) tokenService(arn setting) (service, error) {
-	store, err := p.storeEndpoint()
+	store, _, err := p.storeEndpoint()
 	if err != nil {
 		return service{}, err
 	}
