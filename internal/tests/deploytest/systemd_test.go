@@ -93,3 +93,9 @@ func boot(t *testing.T, root string, programs ...string) func(command ...string)
 	})
 	return run
 }
+
+func TestBackupUnitKeepsCopiesOutOfMemory(t *testing.T) {
+	if !strings.Contains(string(read(t, "systemd/etcd-backup.service")), "\nEnvironment=TMPDIR=/var/tmp\n") {
+		t.Error("a backup to an object store is tested in /tmp, which may be a tmpfs")
+	}
+}
