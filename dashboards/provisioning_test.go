@@ -2,6 +2,7 @@ package dashboards
 
 import (
 	"bytes"
+	"encoding/json"
 	"testing"
 
 	"go.yaml.in/yaml/v4"
@@ -33,6 +34,11 @@ func TestProvisioningFilesMatchScrapeConfig(t *testing.T) {
 	if s := sources.Datasources; sources.APIVersion != 1 || len(s) != 1 || s[0].Type != "prometheus" || s[0].JSONData.TimeInterval != scrape.Global.Interval {
 		t.Errorf("data sources: %+v, and Prometheus scrapes every %s", sources, scrape.Global.Interval)
 	}
+	for _, source := range sources.Datasources {
+		if source.IsDefault {
+			t.Errorf("%s is the default, so a Grafana that provisions another default does not start", source.Name)
+		}
+	}
 	var providers struct {
 		APIVersion int `yaml:"apiVersion"`
 		Providers  []struct {
@@ -45,6 +51,22 @@ func TestProvisioningFilesMatchScrapeConfig(t *testing.T) {
 	strict(t, "../deploy/grafana/provisioning/dashboards/etcd-monitor.yml", &providers)
 	if p := providers.Providers; providers.APIVersion != 1 || len(p) != 1 || p[0].Type != "file" || p[0].Options.Path == "" {
 		t.Errorf("providers: %+v", providers)
+	}
+}
+
+func TestDashboardsOpenOnDefaultDataSource(t *testing.T) {
+	for _, name := range []string{"apiserver", "benchmark", "cluster", "fleet", "member", "native"} {
+		var d struct {
+			Templating struct {
+				List []struct{ Current struct{ Text, Value any } }
+			}
+		}
+		if err := json.Unmarshal([]byte(text(t, name+".json")), &d); err != nil {
+			t.Fatal(err)
+		}
+		if saved := d.Templating.List[0].Current; saved.Text != "default" || saved.Value != "default" {
+			t.Errorf("%s: the saved data source is %+v", name, saved)
+		}
 	}
 }
 

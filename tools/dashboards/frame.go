@@ -15,6 +15,9 @@ func newDashboard(name, title, description string) *dashboard {
 		},
 		Templating: list[variable]{List: []variable{{
 			Name: "datasource", Label: "Data source", Type: "datasource", Query: "prometheus", Refresh: 1,
+			// Grafana offers the default data source as an option only if it is the saved value. If the default is not
+			// a Prometheus, it selects the first one by name (DataSourceVariable and MultiValueVariable in grafana/scenes).
+			Current: map[string]any{"selected": true, "text": "default", "value": "default"},
 		}}},
 	}
 }

@@ -1,4 +1,5 @@
 # The Prometheus that scrapes etcd-monitor, for Grafana's provisioning/datasources.
+# It is not marked as the default, because Grafana does not start with two defaults.
 apiVersion: 1
 
 datasources:
@@ -6,7 +7,6 @@ datasources:
     type: prometheus
     access: proxy
     url: http://prometheus:9090
-    isDefault: true
     jsonData:
       httpMethod: POST
       # The scrape interval. Grafana computes rates over four intervals: if the
