@@ -20,6 +20,8 @@ groups:
       - record: etcd_monitor:volume_fall_bytes:2m
         # The range has room for two samples that are two minutes apart.
         expr: max_over_time(etcd_monitor:volume_avail_bytes[150s]) - etcd_monitor:volume_avail_bytes
+      - record: etcd_monitor:volume_fall_bytes:6m
+        expr: max_over_time(etcd_monitor:volume_avail_bytes[6m]) - etcd_monitor:volume_avail_bytes
       - record: etcd_monitor:volume_fall_bytes:15m
         expr: max_over_time(etcd_monitor:volume_avail_bytes[15m]) - etcd_monitor:volume_avail_bytes
       - record: etcd_monitor:volume_fall_bytes:2h
@@ -32,14 +34,14 @@ groups:
           or min_over_time(etcd_monitor:volume_fall_bytes:2h[3h]) / 7200
 
       # A quiet cluster collects WAL files for hours before it purges them. A fall of that size is no trend until
-      # it goes deeper than the one before.
+      # it goes deeper than the one before. The offset outlasts the pause between two steps of a real fall.
       - alert: EtcdDataVolumeFillingUp
         expr: >-
           etcd_monitor:volume_avail_bytes / on (cluster, instance, mountpoint) (etcd_monitor:volume_fill_bytes_per_second > 0)
           < 6 * 3600
           unless on (cluster, instance, mountpoint) (
             etcd_monitor:volume_fall_bytes:2h < 16 * 64e6
-            and etcd_monitor:volume_avail_bytes >= min_over_time(etcd_monitor:volume_avail_bytes[3h] offset 30m)
+            and etcd_monitor:volume_avail_bytes >= min_over_time(etcd_monitor:volume_avail_bytes[6h] offset 90m)
           )
         for: 10m
         labels: {severity: warning, origin: exporter, kind: data_volume_filling_up, type: disk_usage}
@@ -66,6 +68,7 @@ groups:
           min by (cluster, instance, mountpoint) (
             etcd_monitor:volume_avail_bytes < 2 * 64e6
             or etcd_monitor:volume_avail_bytes < 5 * 60 * min_over_time(etcd_monitor:volume_fall_bytes:2m[3m]) / 120
+            or etcd_monitor:volume_avail_bytes < 12 * 60 * min_over_time(etcd_monitor:volume_fall_bytes:6m[12m]) / 360
             or etcd_monitor:volume_avail_bytes < 15 * 60 * min_over_time(etcd_monitor:volume_fall_bytes:2m[12m]) / 120
             or etcd_monitor:volume_avail_bytes < 30 * 60 * etcd_monitor:volume_fill_bytes_per_second
           )

@@ -155,3 +155,20 @@ func TestCustomRulesWarnAboutVolumeAlertWithoutVolume(t *testing.T) {
 		t.Errorf("warnings %v, error %v", warnings, err)
 	}
 }
+
+// The rules for a data volume contain the cluster's name and labels.
+func TestRenamedClusterWithVolumeNeedsRendering(t *testing.T) {
+	load := func(keys string) *File {
+		f, _, err := newDocument("monitor.yml").load([]byte("etcd: {data_volume: 'job=\"node\"', "+keys+"}"), true, Overrides{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return f
+	}
+
+	for keys, want := range map[string]string{"name: a": "", "name: b": "data_volume", "name: a, labels: {env: prod}": "data_volume"} {
+		if got := strings.Join(KeysNeedingRender(load("name: a"), load(keys)), " "); got != want {
+			t.Errorf("%s: %q, want %q", keys, got, want)
+		}
+	}
+}

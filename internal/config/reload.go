@@ -6,7 +6,6 @@ import (
 	"maps"
 	"reflect"
 	"slices"
-	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
@@ -44,15 +43,8 @@ func (f *File) KeysNeedingRestart(next *File) []string {
 // KeysNeedingRender returns the keys whose changes reach Prometheus only with newly rendered rules.
 func KeysNeedingRender(previous, next *File) []string {
 	inRules := func(f *File) map[string]any {
-		volumes := map[string]any{}
-		for path, s := range f.c.doc.settings {
-			if strings.HasSuffix(path, ".data_volume") && s.value != "" {
-				volumes[path] = s.value
-			}
-		}
-
 		return map[string]any{
-			"data_volume":   volumes,
+			"data_volume":   f.DataVolumes(), // The rules also contain these clusters' names and labels.
 			customRulesKey:  mapSlice(f.CustomRules(), CustomRule.String),
 			helperAlertsKey: f.c.doc.settings[helperAlertsKey].value,
 			nativeLimitsKey: f.Prometheus().Limits,

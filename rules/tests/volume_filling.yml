@@ -56,6 +56,30 @@ tests:
         exp_samples:
           - {value: 1, labels: 'ALERTS{alertname="EtcdDataVolumeFillingUp",alertstate="firing",cluster="default",instance="db1",mountpoint="/data",severity="critical",origin="exporter",kind="data_volume_filling_up",type="disk_usage"}'}
 
+  - name: a large file every five minutes
+    interval: 1m
+    input_series:
+      - {series: 'node_filesystem_avail_bytes{instance="db1",job="node",mountpoint="/data"}', values: '5.5e9x14 4.5e9x4 3.5e9x4 2.5e9x4 1.5e9x4 0.5e9x4'}
+    promql_expr_test:
+      - eval_time: 33m
+        expr: ALERTS{alertname="EtcdDataVolumeFillingUp",alertstate="firing",severity="critical"}
+        exp_samples:
+          - {value: 1, labels: 'ALERTS{alertname="EtcdDataVolumeFillingUp",alertstate="firing",cluster="default",instance="db1",mountpoint="/data",severity="critical",origin="exporter",kind="data_volume_filling_up",type="disk_usage"}'}
+
+  - name: small hourly steps keep the warning on between them
+    interval: 1m
+    input_series:
+      - {series: 'node_filesystem_avail_bytes{instance="db1",job="node",mountpoint="/data"}', values: '2e9x59 1.7e9x59 1.4e9x59 1.1e9x59 0.8e9x59 0.5e9x59'}
+    promql_expr_test:
+      - eval_time: 5h20m
+        expr: ALERTS{alertname="EtcdDataVolumeFillingUp",alertstate="firing",severity="warning"}
+        exp_samples:
+          - {value: 1, labels: 'ALERTS{alertname="EtcdDataVolumeFillingUp",alertstate="firing",cluster="default",instance="db1",mountpoint="/data",severity="warning",origin="exporter",kind="data_volume_filling_up",type="disk_usage"}'}
+      - eval_time: 5h50m
+        expr: ALERTS{alertname="EtcdDataVolumeFillingUp",alertstate="firing",severity="warning"}
+        exp_samples:
+          - {value: 1, labels: 'ALERTS{alertname="EtcdDataVolumeFillingUp",alertstate="firing",cluster="default",instance="db1",mountpoint="/data",severity="warning",origin="exporter",kind="data_volume_filling_up",type="disk_usage"}'}
+
   - name: hourly backups that nobody deletes
     interval: 1m
     input_series:
@@ -154,12 +178,12 @@ tests:
     promql_expr_test:
       - {eval_time: 4h, expr: 'count_over_time(ALERTS{alertname="EtcdDataVolumeFillingUp",alertstate="firing"}[4h])', exp_samples: []}
 
-  - name: a slow sawtooth is known after its first tooth, but a volume that fills again is not excused
+  - name: a slow sawtooth is known once its first tooth is 90 minutes old, but a volume that fills again is not excused
     interval: 1m
     input_series:
-      - {series: 'node_filesystem_avail_bytes{instance="wal",job="node",mountpoint="/data"}', values: '2e9-6e6x79 2e9-6e6x79 2e9-6e6x79'}
-      - {series: 'node_filesystem_avail_bytes{instance="again",job="node",mountpoint="/data"}', values: '12e9-1e8x119 12e9-1e8x59 12e9x60'}
+      - {series: 'node_filesystem_avail_bytes{instance="wal",job="node",mountpoint="/data"}', values: '2e9-6e6x79 2e9-6e6x79 2e9-6e6x79 2e9-6e6x79'}
+      - {series: 'node_filesystem_avail_bytes{instance="again",job="node",mountpoint="/data"}', values: '12e9x79 12e9-1e8x119 12e9-1e8x59 12e9x60'}
     promql_expr_test:
-      - eval_time: 239m
+      - eval_time: 319m
         expr: group by (instance) (count_over_time(ALERTS{alertname="EtcdDataVolumeFillingUp",alertstate="firing",severity="warning"}[110m]))
         exp_samples: [{value: 1, labels: '{instance="again"}'}]
