@@ -1,9 +1,11 @@
 package objectstore
 
 import (
+	"cmp"
 	"crypto/tls"
 	"fmt"
 	"net/http"
+	"net/url"
 	"strings"
 
 	"github.com/minio/minio-go/v7"
@@ -39,7 +41,7 @@ func connect(bucket string, c config.ObjectStore) (*Backend, error) {
 		return nil, fmt.Errorf("object store %s: %w", store.Endpoint, err)
 	}
 	if !store.IsDefault {
-		pinEndpoint(client, bucket)
+		pinEndpoint(client, bucket, store.Region)
 	}
 	return &Backend{client: client, keys: store.Keys, bucket: bucket}, nil
 }
@@ -48,15 +50,22 @@ func connect(bucket string, c config.ObjectStore) (*Backend, error) {
 // that of us-east-1 if it does not know the region. Its only setting for a fixed host is the one for transfer
 // acceleration, which has no other effect (makeTargetURL in minio-go's api.go).
 //
-// The client rejects that setting for a bucket with dots, and the control endpoint of S3 Express serves no objects.
-// In those cases the client still derives the name from the region, with the endpoint's choice of IP versions.
-func pinEndpoint(client *minio.Client, bucket string) {
+// If the endpoint may not serve the bucket, the client still derives the name from the region, with the endpoint's
+// choice of IP versions. So it does for a bucket with dots, for which it rejects that setting.
+func pinEndpoint(client *minio.Client, bucket, region string) {
 	endpoint := client.EndpointURL()
 	client.SetS3EnableDualstack(strings.Contains(endpoint.Host, "dualstack."))
 
-	if !strings.Contains(bucket, ".") && !s3utils.IsAmazonExpressRegionalEndpoint(*endpoint) {
+	if servesRegion(*endpoint, region) && !strings.Contains(bucket, ".") {
 		client.SetS3TransferAccelerate(endpoint.Host)
 	}
+}
+
+// servesRegion reports whether an Amazon endpoint has the objects of the configured region, which may be empty.
+// The global endpoint belongs to us-east-1, and the control endpoint of S3 Express serves no objects.
+func servesRegion(endpoint url.URL, region string) bool {
+	named := s3utils.GetRegionFromURL(endpoint)
+	return cmp.Or(region, named) == cmp.Or(named, "us-east-1") && !s3utils.IsAmazonExpressRegionalEndpoint(endpoint)
 }
 
 // newTransport returns an HTTP transport that trusts the CAs in caFile, or the system's CAs if caFile is empty.

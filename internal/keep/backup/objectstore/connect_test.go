@@ -118,15 +118,26 @@ func TestConfiguredAmazonEndpointIsKept(t *testing.T) {
 		"s3.eu-west-1.amazonaws.com", "s3.dualstack.eu-west-1.amazonaws.com", "s3-fips.eu-west-1.amazonaws.com",
 		"s3-fips.dualstack.eu-west-1.amazonaws.com", "bucket.vpce-1a-2b.s3.eu-west-1.vpce.amazonaws.com",
 	}
-	others := []string{
-		"s3.amazonaws.com", "s3-eu-west-1.amazonaws.com", "s3-external-1.amazonaws.com", "s3-accelerate.amazonaws.com",
-		"s3.xx-new-1.amazonaws.com", "s3.cn-north-1.amazonaws.com.cn", "s3.eu-west-1.amazonaws.com:8443",
-	}
+	others := []string{"s3-eu-west-1.amazonaws.com", "s3.eu-west-1.amazonaws.com:8443"}
 	for bucket, endpoints := range map[string][]string{"etcd": slices.Concat(regional, others), "etcd.example": regional} {
 		for _, want := range endpoints {
 			if got := host(bucket, "https://"+want, "eu-west-1"); got != want {
 				t.Errorf("%s: %s, want %s", bucket, got, want)
 			}
+		}
+	}
+
+	for _, c := range []struct{ endpoint, region, want string }{
+		{endpoint: "s3.amazonaws.com", region: "us-east-1", want: "s3.amazonaws.com"},
+		{endpoint: "s3.xx-new-1.amazonaws.com", want: "s3.xx-new-1.amazonaws.com"},
+		{endpoint: "s3.cn-north-1.amazonaws.com.cn", region: "cn-north-1", want: "s3.cn-north-1.amazonaws.com.cn"},
+
+		// These would only answer with a redirect.
+		{endpoint: "s3.amazonaws.com", region: "eu-west-1", want: "s3.eu-west-1.amazonaws.com"},
+		{endpoint: "s3.us-east-2.amazonaws.com", region: "eu-west-1", want: "s3.eu-west-1.amazonaws.com"},
+	} {
+		if got := host("etcd", "https://"+c.endpoint, c.region); got != c.want {
+			t.Errorf("%s in %q: %s, want %s", c.endpoint, c.region, got, c.want)
 		}
 	}
 
