@@ -60,18 +60,37 @@ func check(ctx context.Context, r *backup.Record, file, work string, minFree int
 		*r = *r.Replaces
 	}
 	r.Replaces = nil
-	if !c.DescribedBy(*r) {
-		if !c.mayReplace(*r) {
-			return fmt.Errorf("%s %w", file, ErrRecordMismatch)
-		}
+	if c.DescribedBy(*r) {
+		return c.test(ctx, r, file, work, minFree)
+	}
+	return c.testAsSuccessor(ctx, r, file, work, minFree)
+}
 
-		taken, err := backup.EstimateTime(file)
-		if err != nil {
-			return err
-		}
-		*r = backup.Record{TakenAt: taken}
+// testAsSuccessor tests contents that may be a later backup under the name of the one that r describes. Other tools
+// reuse names and know nothing of our records, whereas [Save] replaces the record with the file.
+func (c Contents) testAsSuccessor(ctx context.Context, r *backup.Record, file, work string, minFree int64) error {
+	mismatch := fmt.Errorf("%s %w", file, ErrRecordMismatch)
+	if lostHash := c.Copied && !r.Copied; lostHash || r.SavedByUs() {
+		return mismatch
 	}
 
+	taken, err := backup.EstimateTime(file)
+	if err != nil {
+		return err
+	}
+	successor := backup.Record{TakenAt: taken}
+	err = c.test(ctx, &successor, file, work, minFree)
+
+	// A copied database has no hash, so only a later revision tells it from the old file with damage.
+	if err == nil && c.Copied && successor.Revision <= r.Revision {
+		return mismatch
+	}
+	*r = successor
+	return err
+}
+
+// test restores the contents, and adds what it learns to r.
+func (c Contents) test(ctx context.Context, r *backup.Record, file, work string, minFree int64) error {
 	r.SHA256, r.Size, r.Copied = c.SHA256, c.Size, c.Copied
 	r.Head, r.Tail = c.head, c.tail
 	database, done, err := c.unpack(file, work, minFree)
@@ -80,15 +99,6 @@ func check(ctx context.Context, r *backup.Record, file, work string, minFree int
 	}
 	defer done()
 	return testRestore(ctx, r, database, work, minFree)
-}
-
-// mayReplace reports whether the contents may be a later backup under the name of the one that r describes. Other
-// tools reuse names and know nothing of our records, whereas [Save] replaces the record with the file.
-func (c Contents) mayReplace(r backup.Record) bool {
-	// Each commit changes the head of a database, so a copy that differs only further on has been damaged.
-	sameCopy := c.Copied && c.head != "" && c.head == r.Head && c.Size == r.Size
-	lostHash := c.Copied && !r.Copied
-	return !r.SavedByUs() && !sameCopy && !lostHash
 }
 
 // damageError means that a backup could not be read to its end or is inconsistent.

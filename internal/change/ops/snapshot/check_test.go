@@ -73,11 +73,15 @@ func TestProofPassesToACopyButNotToASuccessor(t *testing.T) {
 		etcdtest.OK(t, backup.UpdateRecord(t.Context(), at, name, successor))
 
 		// Only the record can show that a copy has changed since, because it has no hash.
-		changed := bytes.Clone(second[name])
-		changed[len(changed)/2] ^= 1
-		place(changed, next)
-		if _, err := Check(t.Context(), at.Path(name), t.TempDir(), -1); err == nil || successor.Copied && !errors.Is(err, ErrRecordMismatch) {
-			t.Errorf("the test of a changed %s: %v", name, err)
+		for _, position := range []int{len(second[name]) / 2, 3000} { // The second is unused space in the first page.
+			changed := bytes.Clone(second[name])
+			changed[position] ^= 1
+			place(changed, next)
+
+			r, err := Check(t.Context(), at.Path(name), t.TempDir(), -1)
+			if err == nil || successor.Copied && (!errors.Is(err, ErrRecordMismatch) || r.SHA256 != successor.SHA256) {
+				t.Errorf("the test of %s with a change at %d: %+v, %v", name, position, r, err)
+			}
 		}
 	}
 }
