@@ -121,7 +121,7 @@ func (o *observer) warnOfUnprotectedMembers(v cluster.Verdict, quotas map[cluste
 			"members_seen", strconv.Itoa(len(v.Members)))
 	}
 	if labels := unseenMembers(v); len(labels) > 0 {
-		o.warn("the database size of some members is unknown, so the benchmark could fill their databases; add their addresses to --endpoints",
+		o.warn("the database size of some members is unknown, so the benchmark could fill their databases; if they are running, add their addresses to --endpoints",
 			"members", strings.Join(labels, ","))
 	}
 	if labels := membersWithUnknownQuota(v, quotas); len(labels) > 0 {
