@@ -29,6 +29,7 @@ func TestBackupsSurviveMishaps(t *testing.T) {
 	for name, test := range map[string]func(*backupLab){
 		"foreign files":        (*backupLab).foreignFiles,
 		"stepped clock":        (*backupLab).steppedClock,
+		"moved location":       (*backupLab).movedLocation,
 		"leftovers":            (*backupLab).leftovers,
 		"wrong work directory": (*backupLab).wrongWorkDirectory,
 		"damaged backup":       (*backupLab).damagedBackup,
@@ -116,6 +117,32 @@ func (l *backupLab) steppedClock() {
 	}
 	l.wantBackups(2, 0)
 	l.expect(cli.ExitOK, []string{"snapshot", "save", l.dir, "--no-proof", "--keep=2"}, "removed "+before)
+}
+
+// movedLocation: with a list of clusters, the backups are in a subdirectory, and with the etcd key they are not.
+func (l *backupLab) movedLocation() {
+	file := filepath.Join(l.t.TempDir(), "etcd-monitor.yml")
+	save := func(clusters string, args ...string) {
+		l.t.Helper()
+		etcdtest.OK(l.t, os.WriteFile(file, []byte(clusters+"\nbackup: {directory: "+l.dir+"}"), 0o600))
+		if code, _, stderr := runArgs(l.t, append([]string{"--config.file=" + file, "snapshot", "save", "--no-proof"}, args...)...); code != cli.ExitOK {
+			l.t.Fatalf("exit %d: %s", code, stderr)
+		}
+	}
+
+	shop := "{name: shop, endpoints: ['" + strings.TrimPrefix(l.endpoints, "--endpoints=") + "']}"
+	save("clusters: [" + shop + "]")
+	save("clusters: [" + shop + "]")
+	save("etcd: "+shop, l.dir+"/archive/")
+	save("etcd: "+shop, l.dir, "--keep=1")
+	l.wantBackups(4, 0)
+
+	save("etcd: "+shop, "--keep=3")
+	l.wantBackups(4, 0)
+
+	// The archive is not part of the series.
+	save("etcd: "+shop, "--keep=1")
+	l.wantBackups(2, 0)
 }
 
 func (l *backupLab) leftovers() {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"net"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -34,11 +35,12 @@ func fileNamePrefix(cluster string) string {
 // names of the deleted files. It always keeps saved, and the newest backup that passed a test restore. Backups whose data
 // may be wrong are neither counted nor deleted, and nothing is deleted if saved is such a backup.
 //
-// Keep considers only files that follow our naming scheme and whose record matches both the cluster's name
+// Keep looks at the top of the backend and in the given subdirectories, and treats them as one series.
+// It considers only files that follow our naming scheme and whose record matches both the cluster's name
 // and its ID. Another cluster can still have the same name and ID, if it was created with the same peer URLs
 // and token. Keep therefore deletes nothing if a newer backup has a lower revision than an older one. It
 // calls notice to explain why backups were left in place.
-func Keep(ctx context.Context, backend backup.Backend, saved backup.Found, count int, notice func(string)) ([]string, error) {
+func Keep(ctx context.Context, backend backup.Backend, saved backup.Found, count int, notice func(string), subdirectories ...string) ([]string, error) {
 	latest := saved.Record
 	if latest.Doubt != "" {
 		notice("no backup was removed, because the new backup's data may be wrong")
@@ -53,7 +55,9 @@ func Keep(ctx context.Context, backend backup.Backend, saved backup.Found, count
 	var ours []backup.Found
 	others := 0
 	for _, f := range files {
-		if !strings.HasPrefix(f.Name, fileNamePrefix(latest.Cluster)) || !strings.HasSuffix(f.Name, Extension) || strings.Contains(f.Name, "/") {
+		directory, name := path.Split(f.Name)
+		inSeries := directory == "" || slices.Contains(subdirectories, path.Clean(directory))
+		if !inSeries || !strings.HasPrefix(name, fileNamePrefix(latest.Cluster)) || !strings.HasSuffix(name, Extension) {
 			continue
 		}
 
@@ -98,7 +102,7 @@ func Keep(ctx context.Context, backend backup.Backend, saved backup.Found, count
 // [historyConflict].
 func sortNewestFirst(ours []backup.Found, saved backup.Found, now time.Time) string {
 	slices.SortFunc(ours, func(a, b backup.Found) int { // Ties are broken by the milliseconds in the names.
-		return cmp.Or(backup.Compare(b.Record, a.Record), strings.Compare(b.Name, a.Name))
+		return cmp.Or(backup.Compare(b.Record, a.Record), strings.Compare(path.Base(b.Name), path.Base(a.Name)))
 	})
 
 	var dated, past, future []backup.Found
