@@ -27,8 +27,8 @@ tls:
 
 # Any other section of etcd-monitor's configuration file, such as
 #   monitoring: {thresholds: {max_latency_ms: 50}}
-# Running pods apply changes within two minutes, without a restart. The rules, routes and
-# dashboards of this chart follow the section prometheus, as in
+# Running pods apply changes within two minutes, or log that a key needs a restart. The rules,
+# routes and dashboards of this chart follow the section prometheus, as in
 #   prometheus: {cluster_label: etcd_cluster, keep_labels: [team]}
 # If your own routes deliver the alerts, leave out those of severity none:
 #   prometheus: {helper_alerts: false}
@@ -159,7 +159,8 @@ seLinuxOptions: {}
 prometheusOperator:
   enabled: auto
   # Labels by which your Prometheus selects these objects. By default, helm install
-  # takes them from the Prometheus objects in the cluster.
+  # takes them from the Prometheus objects in the cluster, and needs permission to list
+  # those and the Alertmanager objects in all namespaces. With labels, it lists neither.
   labels: {}
   interval: 15s
   # How Prometheus authenticates, if access requires it: more fields for the endpoint
@@ -193,7 +194,8 @@ alertmanager:
   # and send resolutions. Fields that you set yourself are kept.
   formatSlack: false
   # Further labels of the AlertmanagerConfig, by which your Alertmanager selects it.
-  # By default, helm install takes them from the Alertmanager objects in the cluster.
+  # By default, helm install takes them from the Alertmanager objects in the cluster,
+  # unless prometheusOperator.labels is set.
   labels: {}
   # Creates a Secret for an Alertmanager that has its own configuration file
   # (configSecret), from the output of "etcd-monitor render alertmanager":

@@ -32,6 +32,7 @@ func TestKubernetes(t *testing.T) {
 		{"the API server accepts all objects", k.accepts},
 		{"the chart detects the distribution", k.detects},
 		{"the notes warn of other rules", k.warns},
+		{"the objects are selected, or the notes say why not", k.selects},
 		{"an installation needs few rights", k.installsWithFewRights},
 		{"install, change, upgrade, uninstall", k.lives},
 		{"monitoring an external etcd needs no privileges", k.restricts},

@@ -190,19 +190,6 @@ fsGroup: {{ $user }}
 {{- if or (eq $enabled "true") (and (eq $enabled "auto") (.Capabilities.APIVersions.Has "monitoring.coreos.com/v1")) }}yes{{ end }}
 {{- end }}
 
-{{/* Returns metadata with the labels that .selector requires in objects of .kind, such as Prometheus. */}}
-{{- define "etcd-monitor.selected" -}}
-{{- $labels := deepCopy .root.Values.prometheusOperator.labels }}
-{{- if not $labels }}
-{{- range (lookup "monitoring.coreos.com/v1" .kind "" "").items | default list }}
-{{- $labels = merge $labels (dig $.selector "matchLabels" dict .spec) }}
-{{- end }}
-{{- end }}
-{{- $metadata := include "etcd-monitor.metadata" .root | fromYaml }}
-{{- $_ := set $metadata "labels" (mergeOverwrite $metadata.labels $labels) }}
-{{- toYaml $metadata }}
-{{- end }}
-
 {{/* Returns a duration in config.alerts in Alertmanager's format, or "" if it is not set. Takes the root and the key. */}}
 {{- define "etcd-monitor.interval" -}}
 {{- $given := get ((index . 0).Values.config.alerts | default dict) (index . 1) | default "" }}

@@ -85,10 +85,3 @@ nameOverride does not change the name if fullnameOverride is set, or if the rele
 {{- if not (dig "spec" "template" "spec" "securityContext" "runAsUser" 0 $running) }}yes{{ end }}
 {{- end }}
 {{- end }}
-
-{{/* Returns a YAML comment if the labels by which a .kind, such as Prometheus, selects our objects are unknown. */}}
-{{- define "etcd-monitor.unselected" -}}
-{{- if not (or .labels .root.Values.prometheusOperator.labels (lookup "monitoring.coreos.com/v1" .kind "" "").items) -}}
-# No {{ .kind }} was found, and helm template cannot look for one. If yours selects by label, it ignores this object: set {{ .value }}.
-{{- end }}
-{{- end }}

@@ -4,19 +4,16 @@ further objects, so that rules can grow without breaking an upgrade. Each object
 and .comment.
 */}}
 {{- define "etcd-monitor.ruleObjects" -}}
-{{- $metadata := include "etcd-monitor.selected" (dict "root" .root "kind" "Prometheus" "selector" "ruleSelector") | fromYaml }}
-{{- $unselected := include "etcd-monitor.unselected" (dict "root" .root "kind" "Prometheus" "value" "prometheusOperator.labels") }}
+{{- $metadata := dict }}
 {{- with .annotations }}{{ $_ := set $metadata "annotations" . }}{{ end }}
 
 {{- range $i, $groups := include "etcd-monitor.ruleObjects.parts" . | fromJsonArray }}
-{{- $name := print $metadata.name $.suffix }}
+{{- $name := print (include "etcd-monitor.name" $.root) $.suffix }}
 {{- if $i }}{{ $name = print $name "-part-" (add1 $i) }}{{ end }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
-{{- with $unselected }}{{ . | nindent 0 }}{{ end }}
-metadata:
-  {{- merge (dict "name" $name) $metadata | toYaml | nindent 2 }}
+{{ include "etcd-monitor.selection.metadata" (list $.root "PrometheusRule" (set $metadata "name" $name)) }}
 spec:
   {{- with $.comment }}
   # {{ . }}

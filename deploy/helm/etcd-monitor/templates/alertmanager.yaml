@@ -9,11 +9,7 @@
 {{- $receivers := merge (deepCopy .) (include "etcd-monitor.noPaging.receivers" $ | fromYaml) }}
 apiVersion: monitoring.coreos.com/v1alpha1
 kind: AlertmanagerConfig
-{{- with include "etcd-monitor.unselected" (dict "root" $ "kind" "Alertmanager" "labels" $.Values.alertmanager.labels "value" "alertmanager.labels") }}{{ . | nindent 0 }}{{ end }}
-metadata:
-  {{- $metadata := include "etcd-monitor.selected" (dict "root" $ "kind" "Alertmanager" "selector" "alertmanagerConfigSelector") | fromYaml }}
-  {{- $_ := set $metadata "labels" (merge (dict) $.Values.alertmanager.labels $metadata.labels) }}
-  {{- toYaml $metadata | nindent 2 }}
+{{ include "etcd-monitor.selection.metadata" (list $ "AlertmanagerConfig" dict) }}
 spec:
   route:
     receiver: nobody

@@ -13,9 +13,7 @@
 {{- $ours := prepend $site.ofClusters $site.cluster | join "|" }}
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
-{{- with include "etcd-monitor.unselected" (dict "root" . "kind" "Prometheus" "value" "prometheusOperator.labels") }}{{ . | nindent 0 }}{{ end }}
-metadata:
-  {{- include "etcd-monitor.selected" (dict "root" . "kind" "Prometheus" "selector" "serviceMonitorSelector") | nindent 2 }}
+{{ include "etcd-monitor.selection.metadata" (list . "ServiceMonitor" dict) }}
 spec:
   selector:
     matchLabels:
