@@ -16,7 +16,8 @@ import (
 // advised returns the commands that the manual runs with kubectl exec, without redirections.
 func advised(t *testing.T) (commands [][]string) {
 	t.Helper()
-	for _, m := range regexp.MustCompile("kubectl .*exec .* -- (etcd-monitor [^>`\n]+)").FindAllSubmatch(read(t, "../docs/kubernetes.md"), -1) {
+	manual := append(read(t, "../docs/kubernetes.md"), read(t, "../docs/chart.md")...)
+	for _, m := range regexp.MustCompile("kubectl .*exec .* -- (etcd-monitor [^>`\n]+)").FindAllSubmatch(manual, -1) {
 		commands = append(commands, strings.Fields(string(m[1])))
 	}
 	if len(commands) < 6 {
