@@ -27,7 +27,7 @@ func (k *controlPlane) selects(t *testing.T) {
 		label, note string
 	}{
 		{
-			name: "all operators", label: "release: stack",
+			name: "all operators", label: "release: stack", note: "team",
 			servers: []server{{namespaces: "{matchLabels: {team: fruit}}", objects: `{matchExpressions: [
 				{key: release, operator: In, values: [old, stack, apps]}, {key: release, operator: NotIn, values: [old]},
 				{key: wanted, operator: Exists}, {key: hidden, operator: DoesNotExist}]}`}},

@@ -27,11 +27,14 @@ Takes the root and the kind.
 {{- $_ := set $metadata "labels" $labels }}
 
 {{- $reasons := list }}
+{{- $doubts := list }}
 {{- range $servers }}
 {{- if not .watches }}
 {{- $reasons = append $reasons (printf "%s does not select the namespace %s: change its %sNamespaceSelector." .name $root.Release.Namespace $by.field) }}
 {{- else if not (include "etcd-monitor.selection.matches" (list .selector $labels)) }}
 {{- $reasons = append $reasons (printf "%s has the %sSelector %s: change it, or set %s." .name $by.field (toJson .selector) $by.value) }}
+{{- else if .needsLabels }}
+{{- $doubts = append $doubts (printf "%s does not select the %s unless the labels of the namespace %s match %s, which Helm has not checked." .name $kind $root.Release.Namespace (toJson .needsLabels)) }}
 {{- end }}
 {{- end }}
 
@@ -45,7 +48,7 @@ Takes the root and the kind.
 {{- else if $reasons }}
 {{- $note = printf "Not every %s selects the %s, which may be intended. %s" $by.server $kind (join " " $reasons) }}
 {{- end }}
-{{- dict "metadata" $metadata "note" $note | toJson }}
+{{- dict "metadata" $metadata "note" (prepend $doubts $note | compact | join " ") | toJson }}
 {{- end }}
 
 {{/* Returns an object's metadata field, after the note on the lookup. Takes the root, the kind and further metadata. */}}
@@ -77,34 +80,34 @@ metadata:
 
 {{/*
 Returns the servers as JSON: the "name" and object "selector" of each, and whether it "watches" the release's
-namespace. Those that do come first. Takes the root and a row of the table in etcd-monitor.selection.
+namespace. If that depends on the namespace's labels, "needsLabels" has the selector: reading them would take a
+permission that an installer need not have. The servers that certainly watch come first, and those that do not
+come last. Takes the root and a row of the table in etcd-monitor.selection.
 */}}
 {{- define "etcd-monitor.selection.servers" -}}
-{{- $namespace := (first .).Release.Namespace }}
-{{- $by := last . }}
 {{- $nameLabel := "kubernetes.io/metadata.name" }}
-{{- $watching := list }}
+{{- $known := dict $nameLabel (first .).Release.Namespace }}
+{{- $by := last . }}
+{{- $certain := list }}
+{{- $possible := list }}
 {{- $others := list }}
-{{- range (include "etcd-monitor.lookup" (list "monitoring.coreos.com/v1" $by.server "") | fromJson).items }}
+{{- range (include "etcd-monitor.lookup" $by.server | fromJson).items }}
 {{- $spec := .spec | default dict }}
 {{- $namespaces := index $spec (print $by.field "NamespaceSelector") }}
 {{- if not (kindIs "map" $namespaces) }}{{ $namespaces = dict "matchLabels" (dict $nameLabel .metadata.namespace) }}{{ end }}
+{{- $server := dict "name" (print .metadata.namespace "/" .metadata.name) "selector" (index $spec (print $by.field "Selector")) }}
 
-{{- /* Reading the namespace takes another permission, which most selectors do not need. */}}
-{{- $labels := dict $nameLabel $namespace }}
+{{- $onName := list }}
 {{- range include "etcd-monitor.selection.requirements" $namespaces | fromJsonArray }}
-{{- if not (hasKey $labels .key) }}
-{{- $labels = merge $labels (include "etcd-monitor.lookup" (list "v1" "Namespace" $namespace) | fromJson | dig "metadata" "labels" dict) }}
+{{- if eq .key $nameLabel }}{{ $onName = append $onName . }}{{ else }}{{ $_ := set $server "needsLabels" $namespaces }}{{ end }}
 {{- end }}
-{{- end }}
+{{- $_ := set $server "watches" (include "etcd-monitor.selection.matches" (list (dict "matchExpressions" $onName) $known)) }}
 
-{{- $server := dict
-  "name" (print .metadata.namespace "/" .metadata.name)
-  "selector" (index $spec (print $by.field "Selector"))
-  "watches" (include "etcd-monitor.selection.matches" (list $namespaces $labels)) }}
-{{- if $server.watches }}{{ $watching = append $watching $server }}{{ else }}{{ $others = append $others $server }}{{ end }}
+{{- if not $server.watches }}{{ $others = append $others $server }}
+{{- else if $server.needsLabels }}{{ $possible = append $possible $server }}
+{{- else }}{{ $certain = append $certain $server }}{{ end }}
 {{- end }}
-{{- concat $watching $others | default list | toJson }}
+{{- concat $certain $possible $others | default list | toJson }}
 {{- end }}
 
 {{/* Returns labels that suit as many servers as possible, as JSON. Takes the servers, the chart's labels and the user's labels. */}}
@@ -167,13 +170,13 @@ namespace. Those that do come first. Takes the root and a row of the table in et
 {{- end }}
 
 {{/*
-Returns the result of a lookup across namespaces as JSON. Takes the API version, the kind, and a name or "". A template
-cannot catch a forbidden lookup, but Helm's error quotes the name of the template, so that name carries the advice.
+Returns the servers of a kind in all namespaces as JSON. A template cannot
+catch a forbidden lookup, but Helm's error quotes the name of the template, so that name carries the advice.
 */}}
 {{- define "etcd-monitor.lookup" -}}
 {{- template "If this lookup is forbidden, set prometheusOperator.labels to the labels that your Prometheus selects, such as release=STACK. The chart then skips the lookup." . }}
 {{- end }}
 
 {{- define "If this lookup is forbidden, set prometheusOperator.labels to the labels that your Prometheus selects, such as release=STACK. The chart then skips the lookup." -}}
-{{- lookup (index . 0) (index . 1) "" (index . 2) | toJson }}
+{{- lookup "monitoring.coreos.com/v1" . "" "" | toJson }}
 {{- end }}
