@@ -60,9 +60,9 @@ services:
     # The commands in alerts name this file or none, and some of them write a snapshot.
     volumes:
       - ./compose/etcd-monitor.yml:/etc/etcd-monitor/etcd-monitor.yml:ro
-      - /tmp # a volume on disk, because a tmpfs would hold snapshots in memory
     environment:
       ETCD_MONITOR_CONFIG_FILE: /etc/etcd-monitor/etcd-monitor.yml
+    tmpfs: [/tmp]
     working_dir: /tmp
     ports: ["127.0.0.1:8080:8080", "127.0.0.1:9093:9093"] # the second is Alertmanager
 

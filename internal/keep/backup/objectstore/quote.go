@@ -20,15 +20,17 @@ const (
 	minDistinctLength = 8
 )
 
-// signingData matches what a store or proxy may repeat of a signed request, apart from the keys themselves.
-var signingData = lazyregexp.New(`(?is)` + strings.Join([]string{
+// These patterns match what a store or proxy may repeat of a signed request, apart from the keys themselves.
+const (
 	// The string to sign and the canonical request have no recognisable end, so the rest of the text is omitted.
-	`(string.?to.?sign|canonical.?(request|string)|AWS4-HMAC-SHA256\S*\s+\d{8}T).*`,
+	signedText = `(string.?to.?sign|canonical.?(request|string)|AWS4-HMAC-SHA256\S*\s+\d{8}T).*`
 	// These are parameters, headers and XML elements with their values.
-	`(signature(provided)?|credential|security-token)(=|>|:\s*\S{16})[^\s,&<]*`,
+	signingField = `(signature(provided)?|credential|security-token)(=|>|:\s*\S{16})[^\s,&<]*`
 	// A long run of hexadecimal or Base64 digits is a signature or a token, which may have been cut off.
-	`[a-z0-9+/=%]{64,}`,
-}, "|"))
+	longDigits = `[a-z0-9+/=%]{64,}`
+)
+
+var signingData = lazyregexp.New(`(?is)` + signedText + `|` + signingField + `|` + longDigits)
 
 // quoteResponse returns the store's error code and message as one printable line without secrets. The other fields
 // of the response are omitted, because Amazon S3 repeats the token and the signed text in them.
