@@ -30,8 +30,8 @@ func TestComposeContainerSupportsAlertCommands(t *testing.T) {
 	if !slices.Contains(in[[]any](t, service, "volumes"), any(source+":"+file+":ro")) {
 		t.Errorf("%s is not mounted", file)
 	}
-	if !slices.Contains(in[[]any](t, service, "volumes"), service["working_dir"]) {
-		t.Error("no snapshot can be saved to a disk in the working directory")
+	if !slices.Contains(in[[]any](t, service, "tmpfs"), service["working_dir"]) {
+		t.Error("no snapshot can be saved in the working directory")
 	}
 
 	inEtc := regexp.MustCompile(`/etc/\S+`)
