@@ -42,9 +42,20 @@ func (k *controlPlane) selects(t *testing.T) {
 		{
 			name: "the first looks elsewhere", label: "release: stack", note: "Not every",
 			servers: []server{
-				{objects: "{matchLabels: {release: other}}", namespaces: "{matchLabels: {team: nuts}}"},
+				{objects: "{matchLabels: {release: other}}", namespaces: "{matchLabels: {kubernetes.io/metadata.name: nuts}}"},
 				{objects: stack, namespaces: "{}"},
 			},
+		},
+		{
+			name: "the first keeps the objects", label: "release: first", note: "Not every",
+			servers: []server{
+				{objects: "{matchLabels: {release: first}}", namespaces: "{matchLabels: {team: fruit}}"},
+				{objects: stack, namespaces: "{}"},
+			},
+		},
+		{
+			name: "the chart's own labels stay", label: "app.kubernetes.io/instance: new", note: "WARNING: no",
+			servers: []server{{objects: "{matchExpressions: [{key: app.kubernetes.io/instance, operator: In, values: [other]}]}", namespaces: "null"}},
 		},
 		{name: "no namespace selector", label: "release: stack", note: "WARNING: no", servers: []server{{objects: stack, namespaces: "null"}}},
 		{name: "no object selector", note: "WARNING: no", servers: []server{{objects: "null", namespaces: "{}"}}},

@@ -81,15 +81,14 @@ metadata:
 {{/*
 Returns the servers as JSON: the "name" and object "selector" of each, and whether it "watches" the release's
 namespace. If that depends on the namespace's labels, "needsLabels" has the selector: reading them would take a
-permission that an installer need not have. The servers that certainly watch come first, and those that do not
-come last. Takes the root and a row of the table in etcd-monitor.selection.
+permission that an installer need not have. The servers that do not watch come last. The others keep their order,
+so that an upgrade does not move the objects between them. Takes the root and a row of the table in etcd-monitor.selection.
 */}}
 {{- define "etcd-monitor.selection.servers" -}}
 {{- $nameLabel := "kubernetes.io/metadata.name" }}
 {{- $known := dict $nameLabel (first .).Release.Namespace }}
 {{- $by := last . }}
-{{- $certain := list }}
-{{- $possible := list }}
+{{- $watching := list }}
 {{- $others := list }}
 {{- range (include "etcd-monitor.lookup" $by.server | fromJson).items }}
 {{- $spec := .spec | default dict }}
@@ -102,12 +101,9 @@ come last. Takes the root and a row of the table in etcd-monitor.selection.
 {{- if eq .key $nameLabel }}{{ $onName = append $onName . }}{{ else }}{{ $_ := set $server "needsLabels" $namespaces }}{{ end }}
 {{- end }}
 {{- $_ := set $server "watches" (include "etcd-monitor.selection.matches" (list (dict "matchExpressions" $onName) $known)) }}
-
-{{- if not $server.watches }}{{ $others = append $others $server }}
-{{- else if $server.needsLabels }}{{ $possible = append $possible $server }}
-{{- else }}{{ $certain = append $certain $server }}{{ end }}
+{{- if $server.watches }}{{ $watching = append $watching $server }}{{ else }}{{ $others = append $others $server }}{{ end }}
 {{- end }}
-{{- concat $certain $possible $others | default list | toJson }}
+{{- concat $watching $others | default list | toJson }}
 {{- end }}
 
 {{/* Returns labels that suit as many servers as possible, as JSON. Takes the servers, the chart's labels and the user's labels. */}}
@@ -119,10 +115,11 @@ come last. Takes the root and a row of the table in etcd-monitor.selection.
 {{- $labels := deepCopy $given }}
 {{- range $servers }}{{ if .watches }}{{ $labels = merge $labels ((.selector).matchLabels | default dict) }}{{ end }}{{ end }}
 {{- $labels = merge $labels (index . 1) }}
+{{- $fixed := deepCopy $labels }}
 
 {{- range $server := $servers }}
 {{- $trial := include "etcd-monitor.selection.satisfy" (list (.selector | default dict) $labels) | fromJson }}
-{{- $trial = mergeOverwrite $trial $given }}
+{{- $trial = mergeOverwrite $trial $fixed }}
 {{- $isBetter := include "etcd-monitor.selection.matches" (list .selector $trial) }}
 {{- range $servers }}
 {{- $takesPrecedence := or .watches (not $server.watches) }}
