@@ -143,6 +143,15 @@ func (l *backupLab) movedLocation() {
 	// The archive is not part of the series.
 	save("etcd: "+shop, "--keep=1")
 	l.wantBackups(2, 0)
+
+	// A copy does not take the place of another backup.
+	copied := l.t.TempDir()
+	etcdtest.OK(l.t, os.RemoveAll(filepath.Join(l.dir, "shop")))
+	etcdtest.OK(l.t, os.RemoveAll(filepath.Join(l.dir, "archive")))
+	etcdtest.OK(l.t, os.CopyFS(copied, os.DirFS(l.dir)))
+	etcdtest.OK(l.t, os.CopyFS(filepath.Join(l.dir, "shop"), os.DirFS(copied)))
+	save("etcd: "+shop, "--keep=2")
+	l.wantBackups(3, 0)
 }
 
 func (l *backupLab) leftovers() {

@@ -54,13 +54,7 @@ func Keep(ctx context.Context, backend backup.Backend, saved backup.Found, count
 
 	var ours []backup.Found
 	others := 0
-	for _, f := range files {
-		directory, name := path.Split(f.Name)
-		inSeries := directory == "" || slices.Contains(subdirectories, path.Clean(directory))
-		if !inSeries || !strings.HasPrefix(name, fileNamePrefix(latest.Cluster)) || !strings.HasSuffix(name, Extension) {
-			continue
-		}
-
+	for _, f := range series(files, latest.Cluster, subdirectories) {
 		r, err := backup.ReadRecord(ctx, backend, f)
 		switch {
 		case isUnreachable(ctx, err):
@@ -96,6 +90,21 @@ func Keep(ctx context.Context, backend backup.Backend, saved backup.Found, count
 		}
 	}
 	return removeOldBackups(ctx, backend, ours, saved.Name, count, notice)
+}
+
+// series returns the files at the top and in the subdirectories that are named like our backups of a cluster. It
+// leaves out a file that has a copy at the top, because two copies must not count as two backups.
+func series(files []backup.File, cluster string, subdirectories []string) []backup.File {
+	names := map[string]bool{}
+	for _, f := range files {
+		names[f.Name] = true
+	}
+
+	return slices.DeleteFunc(slices.Clone(files), func(f backup.File) bool {
+		directory, name := path.Split(f.Name)
+		inPlace := directory == "" || slices.Contains(subdirectories, path.Clean(directory)) && !names[name]
+		return !inPlace || !strings.HasPrefix(name, fileNamePrefix(cluster)) || !strings.HasSuffix(name, Extension)
+	})
 }
 
 // sortNewestFirst sorts backups by time, or by revision if the clock has stepped. It returns the result of
