@@ -27,8 +27,8 @@ tests:
               summary: The fragmentation remediation policy proposes a remedy for etcd cluster prod.
               description: The conditions of the fragmentation policy are met for prod. The cluster's status page shows the steps and the command that runs them.
               resolved: The fragmentation remediation policy proposed a remedy for etcd cluster prod.
-              command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
-              run_on: the exporter's host, as root
+              command: curl -fsSG http://localhost:8080/api/v1/events -d type=remedy_proposed -d format=csv -d 'cluster=prod'
+              run_on: the exporter's host, with https and a login if the exporter requires them
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRemedyProposed.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 
@@ -53,8 +53,8 @@ tests:
               summary: The nospace remediation policy could not repair etcd cluster prod.
               description: The last remedy that the nospace policy ran on prod failed. The cluster's status page shows why.
               resolved: The nospace remediation policy failed to repair etcd cluster prod.
-              command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
-              run_on: the exporter's host, as root
+              command: curl -fsSG http://localhost:8080/api/v1/events -d type=remedy_failed -d format=csv -d 'cluster=prod'
+              run_on: the exporter's host, with https and a login if the exporter requires them
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRemedyFailed.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 

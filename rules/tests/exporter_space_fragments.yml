@@ -32,7 +32,7 @@ tests:
               summary: More than half of the database on m1 in etcd cluster prod is free space.
               description: Defragmenting m1 in prod would free 7.367GiB, which counts towards the quota until then.
               resolved: Much of the database on member m1 of etcd cluster prod was free space.
-              command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
+              command: etcd-monitor ctl defrag --dry-run --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
