@@ -72,7 +72,7 @@ func (l *sizeLog) evaluation() evaluation {
 
 // An hourly batch and a flood look alike for as long as they fill free pages. Only the flood makes the file grow.
 func TestBatchesInFreePagesDoNotPageButAFloodDoes(t *testing.T) {
-	suite.Rules(t)
+	suite.Integration(t)
 	t.Parallel()
 
 	// With this limit, etcd commits each write at once, and so its sizes are up to date.

@@ -28,6 +28,7 @@ const exampleScrapes = 14
 // needHistory are the entries whose alerts wait for an hour, or read series that the examples lack.
 var needHistory = []check.ID{
 	check.CertificateExpiring, check.BackupsUnreadable, check.SnapshotNeverTaken, check.MemberStallsRepeatedly, check.WatchersSlow,
+	check.MemberRestarting,
 }
 
 // The examples of the catalogue go through the exporter, Prometheus and Alertmanager.
