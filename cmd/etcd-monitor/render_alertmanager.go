@@ -109,7 +109,7 @@ func alertmanagerConfig(stderr io.Writer, c *config.File, exporter *url.URL, sec
 	}
 
 	if len(c.Alerts().NoPaging) > 0 {
-		fmt.Fprintf(stderr, "etcd-monitor: alerts.no_paging misses the native and API server alerts of targets without a %s label, "+
+		fmt.Fprintf(stderr, "etcd-monitor: alerts.no_paging misses the native and API server alerts of targets without the label %s, "+
 			"because they are named after their job: list that name too\n", c.Prometheus().Label())
 	}
 
