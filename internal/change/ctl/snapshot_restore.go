@@ -125,6 +125,10 @@ func (s *snapshotRestore) clusterForLastStep(ctx context.Context, stderr io.Writ
 	if err != nil && printsSteps {
 		reason := strings.ReplaceAll(err.Error(), "\n", "; ")
 		s.target.Print(stderr, []config.Warning{{Message: "the last step ignores the settings for the connection: " + reason}})
+
+		ignored := unusedConnectionFlags(true)
+		ignored.Why = "the last step ignores it, for the reason above"
+		s.target.Warn(stderr, ignored)
 		return c, false
 	}
 
