@@ -109,6 +109,7 @@ routes:
     receiver: pagerduty
     routes: [{matchers: [shift = day], receiver: dba}, {matchers: [shift = night]}]
   - {matchers: [owner = web], receiver: dba, routes: [{matchers: [shift = night], receiver: pagerduty}]}
+  - {matchers: [owner = ops], receiver: pagerduty, continue: true, routes: [{matchers: [shift = day], receiver: dba}]}
 receivers: [{name: dba, ` + hook + `}]`,
 			want: map[string]string{
 				"severity=warning owner=dba":                              "pagerduty",
@@ -120,6 +121,7 @@ receivers: [{name: dba, ` + hook + `}]`,
 				"severity=critical owner=dba cluster=staging shift=day":   "dba",
 				"severity=critical cluster=staging shift=day":             "slack",
 				"severity=warning owner=web cluster=staging shift=night":  "dba",
+				"severity=critical owner=ops cluster=staging shift=day":   "dba,slack",
 			},
 		},
 	} {
