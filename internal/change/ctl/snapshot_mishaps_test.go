@@ -120,38 +120,40 @@ func (l *backupLab) steppedClock() {
 }
 
 // movedLocation: with a list of clusters, the backups are in a subdirectory, and with the etcd key they are not.
+// Either may be another job's, so a job removes backups only from the directory in which it saves.
 func (l *backupLab) movedLocation() {
 	file := filepath.Join(l.t.TempDir(), "etcd-monitor.yml")
-	save := func(clusters string, args ...string) {
+	save := func(clusters string, args ...string) string {
 		l.t.Helper()
 		etcdtest.OK(l.t, os.WriteFile(file, []byte(clusters+"\nbackup: {directory: "+l.dir+"}"), 0o600))
-		if code, _, stderr := runArgs(l.t, append([]string{"--config.file=" + file, "snapshot", "save", "--no-proof"}, args...)...); code != cli.ExitOK {
+		code, _, stderr := runArgs(l.t, append([]string{"--config.file=" + file, "snapshot", "save", "--no-proof"}, args...)...)
+		if code != cli.ExitOK {
 			l.t.Fatalf("exit %d: %s", code, stderr)
 		}
+		return stderr
 	}
 
 	shop := "{name: shop, endpoints: ['" + strings.TrimPrefix(l.endpoints, "--endpoints=") + "']}"
-	save("clusters: [" + shop + "]")
-	save("clusters: [" + shop + "]")
-	save("etcd: "+shop, l.dir+"/archive/")
-	save("etcd: "+shop, l.dir, "--keep=1")
+	single, list := "etcd: "+shop, "clusters: ["+shop+"]"
+	save(list)
+	save(list)
+	save(single, l.dir+"/archive/")
+	save(single)
+
+	for _, args := range [][]string{{"--keep=1"}, {"--keep=1", l.dir}} {
+		said := save(single, args...)
+		l.wantBackups(4, 0)
+		if want := "2 backups in " + filepath.Join(l.dir, "shop"); !strings.Contains(said, want) {
+			l.t.Errorf("%q: the output lacks %q:\n%s", args, want, said)
+		}
+	}
+
+	// The backups elsewhere do not take the place of those that the job keeps.
+	save(single, "--keep=2")
+	l.wantBackups(5, 0)
+
+	save(list, "--keep=1")
 	l.wantBackups(4, 0)
-
-	save("etcd: "+shop, "--keep=3")
-	l.wantBackups(4, 0)
-
-	// The archive is not part of the series.
-	save("etcd: "+shop, "--keep=1")
-	l.wantBackups(2, 0)
-
-	// A copy does not take the place of another backup.
-	copied := l.t.TempDir()
-	etcdtest.OK(l.t, os.RemoveAll(filepath.Join(l.dir, "shop")))
-	etcdtest.OK(l.t, os.RemoveAll(filepath.Join(l.dir, "archive")))
-	etcdtest.OK(l.t, os.CopyFS(copied, os.DirFS(l.dir)))
-	etcdtest.OK(l.t, os.CopyFS(filepath.Join(l.dir, "shop"), os.DirFS(copied)))
-	save("etcd: "+shop, "--keep=2")
-	l.wantBackups(3, 0)
 }
 
 func (l *backupLab) leftovers() {

@@ -94,7 +94,6 @@ func (s *snapshotSave) run(ctx context.Context, stdout, stderr io.Writer) error 
 		return printRecord(stderr, s.target.output, "standard output", r)
 	}
 
-	var subdirectories []string
 	if s.file == "" {
 		if c.Backups.Place == "" {
 			return cli.UsageError(errors.New("FILE is required, because the configuration has no backup directory for this cluster"))
@@ -103,11 +102,8 @@ func (s *snapshotSave) run(ctx context.Context, stdout, stderr io.Writer) error 
 			return cli.UsageError(fmt.Errorf("FILE is required because the configured backup location %q is a pattern, not a directory", c.Backups.Place))
 		}
 		s.file = c.Backups.Place + "/"
-
-		// The backups were in this subdirectory if the configuration used to have a list of clusters.
-		subdirectories = []string{c.Name}
 	}
-	r, err := s.save(ctx, o, subdirectories, stdout)
+	r, err := s.save(ctx, o, stdout)
 	if err != nil {
 		return err
 	}
@@ -142,8 +138,8 @@ func (s *snapshotSave) noEffectRules(c config.Cluster) []cli.NoEffectRule {
 }
 
 // save writes a backup to disk or to an object store. With --keep, it then deletes older backups in the same
-// location and in the given subdirectories of it.
-func (s *snapshotSave) save(ctx context.Context, o snapshot.Options, subdirectories []string, stdout io.Writer) (backup.Record, error) {
+// directory.
+func (s *snapshotSave) save(ctx context.Context, o snapshot.Options, stdout io.Writer) (backup.Record, error) {
 	backend, name, named, err := s.destination(o.Cluster)
 	if err != nil {
 		return backup.Record{}, err
@@ -172,7 +168,7 @@ func (s *snapshotSave) save(ctx context.Context, o snapshot.Options, subdirector
 	if err != nil || s.keep == 0 {
 		return r, err
 	}
-	removed, err := snapshot.Keep(ctx, backend, backup.Found{Name: name, Record: r}, s.keep, o.Notice, subdirectories...)
+	removed, err := snapshot.Keep(ctx, backend, backup.Found{Name: name, Record: r}, s.keep, o.Notice)
 	for _, name := range removed {
 		o.Notice(snapshot.Removed(backend, name))
 	}

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
@@ -35,12 +36,12 @@ func fileNamePrefix(cluster string) string {
 // names of the deleted files. It always keeps saved, and the newest backup that passed a test restore. Backups whose data
 // may be wrong are neither counted nor deleted, and nothing is deleted if saved is such a backup.
 //
-// Keep looks at the top of the backend and in the given subdirectories, and treats them as one series.
-// It considers only files that follow our naming scheme and whose record matches both the cluster's name
-// and its ID. Another cluster can still have the same name and ID, if it was created with the same peer URLs
-// and token. Keep therefore deletes nothing if a newer backup has a lower revision than an older one. It
-// calls notice to explain why backups were left in place.
-func Keep(ctx context.Context, backend backup.Backend, saved backup.Found, count int, notice func(string), subdirectories ...string) ([]string, error) {
+// Keep considers only files at the top of the backend, because those in a subdirectory may be another job's. They
+// must follow our naming scheme, and their record must match both the cluster's name and its ID. Another cluster
+// can still have the same name and ID, if it was created with the same peer URLs and token. Keep therefore deletes
+// nothing if a newer backup has a lower revision than an older one. It calls notice to explain why backups were left
+// in place.
+func Keep(ctx context.Context, backend backup.Backend, saved backup.Found, count int, notice func(string)) ([]string, error) {
 	latest := saved.Record
 	if latest.Doubt != "" {
 		notice("no backup was removed, because the new backup's data may be wrong")
@@ -52,9 +53,15 @@ func Keep(ctx context.Context, backend backup.Backend, saved backup.Found, count
 		return nil, fmt.Errorf("no old backup was removed: %w", err)
 	}
 
+	// A configuration with a list of clusters saves to this subdirectory, so an earlier one may have left backups there.
+	if elsewhere := len(series(files, latest.Cluster+"/", latest.Cluster)); elsewhere > 0 {
+		notice(fmt.Sprintf("--keep neither counts nor removes the %s in %s: unless another job saves there, move or remove them yourself",
+			display.Count(elsewhere, "backup"), backend.Path(latest.Cluster)))
+	}
+
 	var ours []backup.Found
 	others := 0
-	for _, f := range series(files, latest.Cluster, subdirectories) {
+	for _, f := range series(files, "", latest.Cluster) {
 		r, err := backup.ReadRecord(ctx, backend, f)
 		switch {
 		case isUnreachable(ctx, err):
@@ -92,18 +99,12 @@ func Keep(ctx context.Context, backend backup.Backend, saved backup.Found, count
 	return removeOldBackups(ctx, backend, ours, saved.Name, count, notice)
 }
 
-// series returns the files at the top and in the subdirectories that are named like our backups of a cluster. It
-// leaves out a file that has a copy at the top, because two copies must not count as two backups.
-func series(files []backup.File, cluster string, subdirectories []string) []backup.File {
-	names := map[string]bool{}
-	for _, f := range files {
-		names[f.Name] = true
-	}
-
+// series returns the files in one directory of the backend that are named like our backups of a cluster. The
+// directory is "" for the top, and otherwise ends in a slash.
+func series(files []backup.File, directory, cluster string) []backup.File {
 	return slices.DeleteFunc(slices.Clone(files), func(f backup.File) bool {
-		directory, name := path.Split(f.Name)
-		inPlace := directory == "" || slices.Contains(subdirectories, path.Clean(directory)) && !names[name]
-		return !inPlace || !strings.HasPrefix(name, fileNamePrefix(cluster)) || !strings.HasSuffix(name, Extension)
+		parent, name := path.Split(f.Name)
+		return parent != directory || !strings.HasPrefix(name, fileNamePrefix(cluster)) || !strings.HasSuffix(name, Extension)
 	})
 }
 
@@ -111,7 +112,7 @@ func series(files []backup.File, cluster string, subdirectories []string) []back
 // [historyConflict].
 func sortNewestFirst(ours []backup.Found, saved backup.Found, now time.Time) string {
 	slices.SortFunc(ours, func(a, b backup.Found) int { // Ties are broken by the milliseconds in the names.
-		return cmp.Or(backup.Compare(b.Record, a.Record), strings.Compare(path.Base(b.Name), path.Base(a.Name)))
+		return cmp.Or(backup.Compare(b.Record, a.Record), strings.Compare(b.Name, a.Name))
 	})
 
 	var dated, past, future []backup.Found
