@@ -40,14 +40,17 @@ func (o Owner) partition(all []Found) (own []Found, others []Note) {
 	}
 
 	foreign := map[string]Note{}
-	var last Found // the newest backup so far with a known revision
+	var numbered []Found // the backups whose time and revision can be compared
 	for _, f := range byTime {
-		reason, text := o.foreignReason(f.Record, first, last)
+		reason, text := o.foreignReason(f.Record, first)
 		if reason != "" {
 			foreign[f.Name] = Note{File: f.Name, Reason: reason, Text: text}
 		} else if f.Record.Revision > 0 && !f.Record.ClockStepped {
-			last = f
+			numbered = append(numbered, f)
 		}
+	}
+	for _, n := range outOfSequence(numbered) {
+		foreign[n.File] = n
 	}
 
 	for _, f := range all {
@@ -60,9 +63,8 @@ func (o Owner) partition(all []Found) (own []Found, others []Note) {
 	return own, others
 }
 
-// foreignReason returns why a backup cannot belong to the cluster's current history, in which revisions never
-// decrease. It returns "" if the backup may belong to it.
-func (o Owner) foreignReason(r Record, first *Record, last Found) (Reason, string) {
+// foreignReason returns why a backup cannot belong to the cluster, or "" if it may.
+func (o Owner) foreignReason(r Record, first *Record) (Reason, string) {
 	if knownAndDifferent(o.ID, r.ClusterID) {
 		return OtherCluster, fmt.Sprintf("its cluster ID is %s, not %s: it is from another cluster, or from before a restore",
 			r.ClusterID, o.ID)
@@ -71,15 +73,50 @@ func (o Owner) foreignReason(r Record, first *Record, last Found) (Reason, strin
 		return OtherName, fmt.Sprintf("its record has the cluster name %q, not %q, and %s", r.Cluster, o.Name, why)
 	}
 
-	const meaning = "either it is from another cluster with the same ID, or the cluster was restored in between"
-	switch {
-	case r.Revision == 0: // unknown
-	case o.isAheadOfCluster(r):
-		return OtherHistory, fmt.Sprintf("it ends at revision %d, which the cluster has not reached: %s", r.Revision, meaning)
-	case r.Revision < last.Record.Revision:
-		return OtherHistory, fmt.Sprintf("it ends at revision %d, but the older backup %s ends at %d: %s", r.Revision, last.Name, last.Record.Revision, meaning)
+	if o.isAheadOfCluster(r) {
+		return OtherHistory, fmt.Sprintf("it ends at revision %d, which the cluster has not reached: %s", r.Revision, otherHistoryMeaning)
 	}
 	return "", ""
+}
+
+const otherHistoryMeaning = "either it is from another cluster with the same ID, or the cluster was restored in between"
+
+// outOfSequence returns the backups to leave out so that the revisions never decrease. byTime is sorted oldest first.
+//
+// A restore lowers the revision once, and the backups after it are the ones that matter. Only if high and low
+// revisions alternate are there two clusters. The lower ones are then left out, because the other cluster's backups
+// must not hide that ours have stopped, and those of a cluster with higher revisions are already known to be ahead.
+func outOfSequence(byTime []Found) []Note {
+	conflict := func(f Found, age string, other Found) Note {
+		text := fmt.Sprintf("it ends at revision %d, but the %s backup %s ends at %d: %s",
+			f.Record.Revision, age, other.Name, other.Record.Revision, otherHistoryMeaning)
+		return Note{File: f.Name, Reason: OtherHistory, Text: text}
+	}
+
+	var lower []Note
+	var highest Found
+	var resumed, alternating bool
+	for _, f := range byTime {
+		if f.Record.Revision >= highest.Record.Revision {
+			highest, resumed = f, len(lower) > 0
+		} else {
+			lower, alternating = append(lower, conflict(f, "older", highest)), resumed
+		}
+	}
+	if alternating {
+		return lower
+	}
+
+	var abandoned []Note
+	var next Found
+	for _, f := range slices.Backward(byTime) {
+		if next.Name != "" && f.Record.Revision > next.Record.Revision {
+			abandoned = append(abandoned, conflict(f, "newer", next))
+		} else {
+			next = f
+		}
+	}
+	return abandoned
 }
 
 // notRenamedReason returns why a different cluster name in r cannot be explained by a rename, or "" if it can.
