@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -44,7 +45,7 @@ func (r *Remedy) runAndRecord(ctx context.Context, c clusterClient, steps func()
 
 	err = steps()
 	if err == nil {
-		err = r.Helped(ctx)
+		err = r.awaitEffect(ctx, c, past)
 	}
 
 	attempt := &past[len(past)-1]
@@ -53,6 +54,30 @@ func (r *Remedy) runAndRecord(ctx context.Context, c clusterClient, steps func()
 		return errors.Join(err, fmt.Errorf("record the result of the remedy: %w", unrecorded))
 	}
 	return err
+}
+
+// maxSizeUpdates limits the writes that a remedy makes, one a second, so that the members report the effect of its
+// compaction. Two are usually enough, but a follower on a slow disk finishes later.
+const maxSizeUpdates = 15
+
+// awaitEffect returns an error if the problem still exists after the steps. etcd updates the size in use only when
+// it commits, and the pages that a compaction has freed show up a few commits later (begin in its
+// storage/backend/backend.go). No client may be writing, so the remedy stores its unchanged history again.
+func (r *Remedy) awaitEffect(ctx context.Context, c clusterClient, past []Attempt) error {
+	_, compacted := r.Operation.(CompactHistory)
+	for updates := 0; ; updates++ {
+		problem := r.Helped(ctx)
+		if problem == nil || !compacted || updates == maxSizeUpdates {
+			return problem
+		}
+
+		if err := c.saveAttempts(ctx, past); err != nil {
+			return errors.Join(problem, err)
+		}
+		if !background.Sleep(ctx, time.Second) {
+			return ctx.Err()
+		}
+	}
 }
 
 // retractSuccess changes a recorded success to a failure that was detected only after the lock was released. It

@@ -236,6 +236,39 @@ func TestRemediesDefragmentAndMoveSlowLeader(t *testing.T) {
 	}
 }
 
+// TestCompactionOfIdleClusterCountsAsSuccess: etcd updates the size in use only with later commits, and here no
+// client makes any.
+func TestCompactionOfIdleClusterCountsAsSuccess(t *testing.T) {
+	suite.Integration(t)
+	for _, release := range append([]string{"3.4"}, releases...) {
+		t.Run("etcd "+release, func(t *testing.T) {
+			t.Parallel()
+			c := clusterOf(t, release, 40<<20)
+			client, value := c.Client(t), strings.Repeat("x", 19_000)
+			for range 1750 {
+				etcdtest.Eventually(t, time.Minute, "a write succeeds", func() bool {
+					_, err := client.Put(t.Context(), "state", value)
+					return err == nil
+				})
+			}
+
+			when, err := config.ParseWhen("in_use > 70%")
+			etcdtest.OK(t, err)
+			e := newExporter(t, c, func(s *Settings) {
+				s.Policies = []config.Policy{{Name: "database", Trigger: "database", Action: "compact", When: when, Mode: config.Act, MaxPerDay: 1}}
+			})
+			var attempts []ops.Attempt
+			etcdtest.Eventually(t, 3*time.Minute, "the remedy ends", func() bool {
+				attempts = e.w.Report("lab").Record.Attempts
+				return len(attempts) > 0 && !attempts[0].Ended.IsZero()
+			})
+			if !attempts[0].Helped {
+				t.Errorf("%+v", attempts[0])
+			}
+		})
+	}
+}
+
 // releases are those on which every policy is tested; "" is the newest.
 var releases = []string{"3.5", "3.6", ""}
 
