@@ -37,6 +37,7 @@ const (
 	DigestClientRequests        = "client_requests_total"
 	DigestActiveStreams         = "active_streams"
 	DigestActiveSnapshots       = "active_snapshots"
+	DigestSnapshotsToPeers      = "snapshots_to_peers"
 	DigestGRPCRequests          = "grpc_requests_total"
 	DigestPuts                  = "puts_total"
 	DigestPutBytes              = "put_bytes_total"

@@ -35,6 +35,8 @@ const (
 type clusterClient interface {
 	// observe queries all members and returns facts that were gathered after the call began.
 	observe(context.Context) (Facts, error)
+	// freshDigests reads a member's metrics again, and returns the latest metrics of all members.
+	freshDigests(context.Context, cluster.ID) map[cluster.ID]cluster.Digest
 	// compare hashes the members' data. The result is stored in the given facts and included in later observations.
 	compare(context.Context, *Facts)
 	// lock takes the cluster lock, which prevents other operations from changing the cluster; see lock.go.
@@ -178,7 +180,7 @@ var stepHandlers = map[Action]stepHandler{
 			if m == nil {
 				return fmt.Errorf("%s is no longer in the cluster", s.Member)
 			}
-			return f.checkPeerURLUpdate(m)
+			return f.checkPeerURLUpdate(m, s.PeerURLs)
 		},
 		skippable: func(f *Facts, s *Step) bool { return f.hasPeerURLs(s.member, s.PeerURLs) },
 		do: func(ctx context.Context, c clusterClient, _ *Facts, s *Step) error {

@@ -152,6 +152,12 @@ func (c *Cluster) observe(ctx context.Context) (Facts, error) {
 	return f, nil
 }
 
+// freshDigests implements clusterClient.
+func (c *Cluster) freshDigests(ctx context.Context, id cluster.ID) map[cluster.ID]cluster.Digest {
+	c.metrics.Refresh(ctx, membermetrics.Want{Awaited: []cluster.ID{id}})
+	return c.metrics.Digests()
+}
+
 // Plan plans an operation for the current state of the cluster. If the plan should list the largest key
 // prefixes and they cannot all be read, Plan calls incomplete with the error.
 func (c *Cluster) Plan(ctx context.Context, o Operation, f Facts, incomplete func(error)) Plan {

@@ -162,6 +162,10 @@ func (d Defragment) addMemberSteps(p *Plan, f *Facts, m *cluster.Member) {
 		m.Label, display.Bytes(float64(gain)), display.Bytes(float64(db.size)), display.Seconds(standstill), basis))
 	s.Gain, s.Standstill, s.riskAccepted = &gain, &standstill, d.Outage
 	s.hours, s.minGain = d.Hours, d.MinGain
+
+	if cluster.IsTrue(f.SendingSnapshot(m.ID)) {
+		p.advise(m.Label + " is sending a snapshot. Its defragmentation waits briefly for that to end, and otherwise does not start.")
+	}
 }
 
 const unknownQuota = "its quota is unknown"

@@ -45,6 +45,7 @@ func at(id cluster.ID, url string) change {
 // with the member that is in the way and the command that helps.
 func TestMembershipPlansRefuseWhatEtcdWouldReject(t *testing.T) {
 	added := AddToCluster{Member: "new", PeerURLs: []string{"http://new:2380"}}
+	moved := UpdatePeerURLs{"m4", []string{"http://10.0.0.4:2380"}}
 	const replaced = "remove_member m4, add_learner new, await_member new, promote_member new"
 	for _, c := range []struct {
 		name  string
@@ -78,6 +79,16 @@ func TestMembershipPlansRefuseWhatEtcdWouldReject(t *testing.T) {
 
 		{"the only member has its peers on localhost", AddToCluster{"new", []string{"http://new:2380"}, true}, healthy(1, at(1, "http://localhost:2380")), "refused: |m1 has the peer URL http://localhost:2380|`etcd-monitor ctl member update m1 --peer-urls=http://ADDRESS:2380`"},
 		{"the update", UpdatePeerURLs{"m1", []string{"http://10.0.0.1:2380"}}, healthy(1, at(1, "http://localhost:2380")), "update_member m1"},
+		{"a learner moves", moved, healthy(4, learner(4)), "update_member m4"},
+		{"a learner moves, from 3.5.31 on", moved, healthy(4, learner(4), release("3.5.31")), "update_member m4"},
+		{"a learner moves, from 3.6.12 on", moved, healthy(4, learner(4), release("3.6.12")), "update_member m4"},
+		{"a learner moves, before 3.5.31", moved, healthy(4, learner(4), release("3.5.30")), "refused: |etcd 3.5.30|`etcd-monitor ctl member remove m4`|`etcd-monitor ctl member add m4 --peer-urls=http://10.0.0.4:2380`"},
+		{"a learner moves, before 3.6.12", moved, healthy(4, learner(4), release("3.6.11")), "refused: |etcd 3.6.11"},
+		{"a learner moves, 3.4", moved, healthy(4, learner(4), release("3.4.45")), "refused: |etcd 3.4.45"},
+		{"a learner moves, and one member is old", moved, healthy(4, learner(4), func(f *Facts) { f.Members[2].Status.Version = "3.6.5" }), "refused: |m3 runs etcd 3.6.5"},
+		{"a learner that never started moves", UpdatePeerURLs{"c", moved.PeerURLs}, healthy(4, learner(4), unstarted(4), release("3.4.23")), "refused: |`etcd-monitor ctl member remove 4`|`etcd-monitor ctl member add c --peer-urls=http://10.0.0.4:2380`"},
+		{"a learner stays, 3.4", UpdatePeerURLs{"m4", []string{"http://m4:2380"}}, healthy(4, learner(4), release("3.4.23")), ""},
+		{"a voter moves, 3.4", moved, healthy(4, release("3.4.23")), "update_member m4"},
 		{"nothing to update", UpdatePeerURLs{"m1", []string{"http://m1:2380"}}, healthy(3), ""},
 		{"an update that risks the quorum", UpdatePeerURLs{"m1", []string{"http://10.0.0.1:2380"}}, healthy(3, down(3)), "refused: the quorum would be lost|m3: it is not responding"},
 		{"a dead member comes back elsewhere", UpdatePeerURLs{"m3", []string{"http://10.0.0.1:2380"}}, healthy(3, down(3)), "update_member m3"},
@@ -216,6 +227,30 @@ func TestReplaceMemberSucceedsOrChangesNothing(t *testing.T) {
 			replace(t, c, ours, "m2")
 		})
 	}
+}
+
+// TestLearnerUpdateIsRefusedWhereEtcdBreaksIt lets each release show whether an update keeps a learner a learner.
+func TestLearnerUpdateIsRefusedWhereEtcdBreaksIt(t *testing.T) {
+	suite.Integration(t)
+	onEveryRelease(t, etcdtest.Options{Members: 1}, func(t *testing.T, c *etcdtest.Cluster) {
+		ours, client := open(t, c, "alice"), c.Client(t)
+		added, err := client.MemberAddAsLearner(t.Context(), []string{"http://127.0.0.1:1"})
+		etcdtest.OK(t, err)
+
+		id := cluster.ID(added.Member.ID)
+		update := UpdatePeerURLs{id.String(), []string{"http://127.0.0.1:2"}}
+		refusals := planned(t, ours, update).Refusals
+
+		_, err = client.MemberUpdate(t.Context(), added.Member.ID, update.PeerURLs)
+		etcdtest.OK(t, err)
+		list, err := client.MemberList(t.Context())
+		etcdtest.OK(t, err)
+		for _, m := range list.Members {
+			if cluster.ID(m.ID) == id && m.IsLearner != (len(refusals) == 0) {
+				t.Errorf("after the update, learner is %t, but the refusals were %q", m.IsLearner, refusals)
+			}
+		}
+	})
 }
 
 // replace replaces a member, and starts the new one with the flags that the plan prints.

@@ -40,6 +40,20 @@ func open(t testing.TB, c *etcdtest.Cluster, by string) *Cluster {
 	return ours
 }
 
+// onEveryRelease runs a test on a cluster of each supported release.
+func onEveryRelease(t *testing.T, o etcdtest.Options, test func(*testing.T, *etcdtest.Cluster)) {
+	for _, release := range []string{"3.4", "3.5", "3.6", "3.7"} {
+		t.Run(release, func(t *testing.T) {
+			t.Parallel()
+			o := o
+			if release != "3.7" {
+				o.Binary = etcdtest.Binary(t, release)
+			}
+			test(t, etcdtest.New(t, o))
+		})
+	}
+}
+
 // planned queries the cluster and returns the plan.
 func planned(t testing.TB, c *Cluster, o Operation) Plan {
 	t.Helper()

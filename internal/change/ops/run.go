@@ -341,6 +341,9 @@ func (r *runner) awaitAllowed(ctx context.Context, handler stepHandler, s *Step)
 		if err := r.lock.checkHeld(ctx); err != nil {
 			return err
 		}
+		if err := r.checkNoSnapshot(ctx, f, s); err != nil {
+			return err
+		}
 		return ctx.Err() // last chance to cancel, as a started step runs to completion
 	})
 }
@@ -374,7 +377,12 @@ func (r *runner) do(ctx context.Context, handler stepHandler, f *Facts, s *Step)
 		if err := transferLeadership(ctx, r.client, f, &move); err != nil {
 			return fmt.Errorf("transfer leadership: %w", err)
 		}
-		after, err := r.awaitSettled(ctx, stepHandlers[MoveLeader], &move)
+		if _, err := r.awaitSettled(ctx, stepHandlers[MoveLeader], &move); err != nil {
+			return err
+		}
+
+		// The transfer took time, in which a backup may have begun.
+		after, err := r.awaitAllowed(ctx, handler, s)
 		if err != nil {
 			return err
 		}

@@ -45,6 +45,10 @@ func (s *scripted) observe(ctx context.Context) (Facts, error) {
 	f.Members = slices.Clone(f.Members)
 	return f, ctx.Err()
 }
+
+func (s *scripted) freshDigests(context.Context, cluster.ID) map[cluster.ID]cluster.Digest {
+	return s.facts.Digests
+}
 func (s *scripted) compare(context.Context, *Facts)      {}
 func (s *scripted) startClients(Facts) *simulatedClients { return newSimulatedClients(nil, nil) }
 func (s *scripted) lock(context.Context, string) (heldLock, error) {
@@ -177,7 +181,7 @@ func TestRunFailsIfLockCannotBeReleased(t *testing.T) {
 func TestRunTransfersLeadershipAfterSlowDefrag(t *testing.T) {
 	for slowest, want := range map[float64]string{0.2: "defragment 1", 20: "lead 2, defragment 1"} {
 		s := &scripted{facts: healthy(3, small)}
-		r := runner{client: s, result: Result{Steps: []StepResult{{OwnClients: &slowest}}}}
+		r := runner{client: s, lock: s, result: Result{Steps: []StepResult{{OwnClients: &slowest}}}}
 		p := Defragment{Members: []string{"m1"}}.Plan(s.facts)
 		if err := r.do(t.Context(), stepHandlers[Defrag], &s.facts, &p.Steps[0]); err != nil {
 			t.Fatal(err)

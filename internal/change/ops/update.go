@@ -1,6 +1,7 @@
 package ops
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -32,7 +33,7 @@ func (u UpdatePeerURLs) Plan(f Facts) Plan {
 
 	advice, err := f.checkNewPeerURLs(u.PeerURLs, m.ID)
 	if err == nil {
-		err = f.checkPeerURLUpdate(m)
+		err = f.checkPeerURLUpdate(m, u.PeerURLs)
 	}
 	p.refuse(err)
 	if len(p.Refusals) > 0 || f.hasPeerURLs(m.ID, u.PeerURLs) {
@@ -49,13 +50,41 @@ func (u UpdatePeerURLs) Plan(f Facts) Plan {
 	return p
 }
 
-// checkPeerURLUpdate returns an error if the quorum would be lost should the member be unreachable at its new peer
-// URLs. With two voting members this risk is unavoidable, so the change is allowed.
-func (f *Facts) checkPeerURLUpdate(m *cluster.Member) error {
+// checkPeerURLUpdate returns an error if the update would break a learner, or if the quorum would be lost should a
+// voter be unreachable at its new peer URLs. With two voting members this risk is unavoidable, so the change is allowed.
+func (f *Facts) checkPeerURLUpdate(m *cluster.Member, urls []string) error {
+	if m.Learner && !f.hasPeerURLs(m.ID, urls) {
+		return f.checkLearnerUpdate(m, urls)
+	}
 	if m.Learner || f.voterCount() < 3 || len(f.healthyVoters(m.ID)) >= f.quorumSize() {
 		return nil
 	}
 	return fmt.Errorf("the quorum would be lost if %s were unreachable at its new address (%s)", m.Label, f.describeBlockingVoters())
+}
+
+// checkLearnerUpdate returns an error if a member would lose track of the learner in an update. Each member applies
+// the update to its own copy of the member list, so one affected member is enough.
+func (f *Facts) checkLearnerUpdate(learner *cluster.Member, urls []string) error {
+	name := cmp.Or(cluster.FindMember(f.List, learner.ID).Name, f.AddedNames[learner.ID], "NAME")
+	for _, m := range f.Members {
+		if m.Status == nil || keepsUpdatedLearner(m.Status.Version) {
+			continue
+		}
+		return fmt.Errorf("%s runs etcd %s, which would list the learner %s as a voting member after an update, although it cannot vote. "+
+			"Instead, remove it with %s, add it again with %s, and start it with an empty data directory",
+			m.Label, cluster.SafeLabel(m.Status.Version), learner.Label,
+			f.memberCommand("remove", memberArg(learner)), f.memberCommand("add", name, peerURLsFlag(urls)))
+	}
+	return nil
+}
+
+// keepsUpdatedLearner reports whether an etcd version has the fix for https://github.com/etcd-io/etcd/issues/21694.
+// No release of 3.4 has it.
+func keepsUpdatedLearner(version string) bool {
+	if cluster.VersionAtLeast(version, 3, 6, 0) {
+		return cluster.VersionAtLeast(version, 3, 6, 12)
+	}
+	return cluster.VersionAtLeast(version, 3, 5, 31)
 }
 
 // hasPeerURLs reports whether these are the peer URLs of the member, in any order.

@@ -141,7 +141,7 @@ func TestDecideProposesOrBlocksRemedies(t *testing.T) {
 		{"an old release", "fragmentation", healthy(3, fragmented, running("3.5.22")), whole + " | m1 runs etcd 3.5.22: The database can be corrupted if a snapshot arrives during a defragmentation. Fixed in 3.5.23."},
 		{"an upgrade", "fragmentation", healthy(3, fragmented, func(v *fleet.View) { v.Verdict.Members[2].Status.Version = "3.6.16" }), whole + " | the members run different versions"},
 		{"a downgrade", "fragmentation", healthy(3, fragmented, func(v *fleet.View) { v.Verdict.Members[2].Status.DowngradeEnabled = cluster.Known(true) }), whole + " | a downgrade is under way"},
-		{"a backup is being taken", "fragmentation", healthy(3, fragmented, func(v *fleet.View) { v.Digests[1].Digest = digest("active_snapshots", 1) }), whole + " | a backup is being taken from m2"},
+		{"a backup is being taken", "fragmentation", healthy(3, fragmented, func(v *fleet.View) { v.Digests[1].Digest = digest("active_snapshots", 1) }), whole + " | a backup is being taken from m2, or it is sending a snapshot to another member"},
 		{"a defragmentation is running", "fragmentation", healthy(3, fragmented, func(v *fleet.View) { v.Digests[1].Digest = digest("defrag_inflight", 1) }), " | m2 is already being defragmented"},
 		{"an election", "fragmentation", healthy(3, fragmented, func(v *fleet.View) { v.Track.LeaderSince = cluster.Known(noon.Add(-time.Minute)) }), whole + " | the leader changed less than 5 minutes ago"},
 		{"different data", "fragmentation", healthy(3, fragmented, func(v *fleet.View) { v.Hash = &fleet.HashReport{Mismatch: cluster.Known(true)} }), whole + " | the members have different data"},

@@ -47,7 +47,7 @@ func safetyBlockers(c *Case, f *ops.Facts, a action, plan ops.Plan) []blocker {
 	}
 	list = append(list, recentElection(c)...)
 	block(upgradeInProgress(c.View.Verdict.Members))
-	block(backupInProgress(f))
+	block(snapshotInProgress(f))
 	if why := defragInProgress(f); !slices.Contains(plan.Refusals, why) {
 		block(why)
 	}
@@ -119,17 +119,14 @@ func uncheckedGuards(c *Case) []string {
 	return list
 }
 
-// backupInProgress returns a blocking reason if a backup is being taken from a member or that cannot be ruled out,
-// and "" otherwise.
-func backupInProgress(f *ops.Facts) string {
+// snapshotInProgress returns a blocking reason if a member is sending a snapshot or that cannot be ruled out, and ""
+// otherwise.
+func snapshotInProgress(f *ops.Facts) string {
 	for _, m := range f.Members {
-		d, read := f.Digests[m.ID]
-		active, counted := d.Value(cluster.DigestActiveSnapshots).Get()
-		switch {
-		case counted && active > 0:
-			return "a backup is being taken from " + m.Label
-		case counted, m.Status == nil: // Another guard covers members that are not responding.
-		case !read || d.LacksValues(): // A missing counter alone just means that no backup was taken yet.
+		switch sending, known := f.SendingSnapshot(m.ID).Get(); {
+		case sending:
+			return "a backup is being taken from " + m.Label + ", or it is sending a snapshot to another member"
+		case !known && m.Status != nil: // Another guard covers members that are not responding.
 			return "the metrics of " + m.Label + " cannot be read, so it is unknown whether a backup is being taken from it"
 		}
 	}
