@@ -52,7 +52,7 @@ var owners = []owner{
 	{library: "github.com/yuin/goldmark", packages: "internal/show/api/page", instead: "the page, which shows runbooks"},
 	{library: "github.com/minio/minio-go", packages: "internal/keep/backup/objectstore internal/keep/backup/objectstore/access", instead: "a backup.Backend"},
 	{library: "github.com/aws", packages: "internal/keep/backup/objectstore/access", instead: "an access.Store"},
-	{library: "github.com/jackc/pgx", packages: "internal/keep/store/sql", instead: "internal/keep/store"},
+	{library: "github.com/jackc/pgx", packages: "internal/keep/store/sql internal/testsupport/postgrestest", instead: "internal/keep/store"},
 	{library: "modernc.org/sqlite", packages: "internal/keep/store/sql", instead: "internal/keep/store"},
 	{library: "github.com/klauspost/compress", packages: "internal/keep/backup internal/base/compress internal/collect/etcdlog", instead: "backup.FindDatabase or compress.Coding"},
 	{library: "github.com/go-json-experiment/json", packages: "internal/collect/etcdlog", instead: "encoding/json"},

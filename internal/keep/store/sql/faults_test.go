@@ -17,6 +17,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/postgrestest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
@@ -25,7 +26,7 @@ import (
 func keepUntilKilled(where, first string) {
 	c := settings(where, nil)
 	if port, name, _ := strings.Cut(where, "/"); port != "" {
-		c = settings("", (&postgresServer{}).config(name))
+		c = settings("", (&postgrestest.Server{}).Config(name))
 		c.PostgreSQL.Port, _ = strconv.Atoi(port)
 	}
 	h, err := New(c, slog.Default())
@@ -145,7 +146,7 @@ func await(t *testing.T, what string, holds func() bool) {
 // to wait, and afterwards everything is stored exactly once.
 func TestWritesResumeAfterDatabaseOutage(t *testing.T) {
 	suite.Integration(t)
-	t.Run("direct", func(t *testing.T) { databaseFails(t, server.database(t)) })
+	t.Run("direct", func(t *testing.T) { databaseFails(t, server.Database(t)) })
 	t.Run("pgbouncer", func(t *testing.T) {
 		databaseFails(t, pooled(t))
 	})
@@ -166,7 +167,7 @@ func databaseFails(t *testing.T, pg *config.PostgreSQL) {
 			n++
 		}
 	}
-	admin, err := openPostgres(server.config(pg.Database))
+	admin, err := openPostgres(server.Config(pg.Database))
 	ok(t, err)
 	defer func() { _ = admin.Close() }()
 	rows := func() int64 { return number(t, admin, `SELECT count(*) FROM etcd_points`) }
@@ -177,13 +178,13 @@ func databaseFails(t *testing.T, pg *config.PostgreSQL) {
 		t.Fatalf("%d rows", rows())
 	}
 	failures := h.Stats().Errors
-	server.halt()
+	server.Halt()
 	keep(100)
 	await(t, "the failure is detected", func() bool { s := h.Stats(); return !s.Up && s.Errors > failures && s.Queue > 0 })
 	if _, err := h.Past(t.Context(), store.Span{Cluster: "east", From: first, To: time.Now(), Most: 10}); err == nil {
 		t.Error("the archive returns results while the database is down")
 	}
-	ok(t, server.run())
+	ok(t, server.Run())
 	ok(t, h.Flush(t.Context()))
 	if rows() != 800 {
 		t.Errorf("%d rows after a restart, want 800", rows())
@@ -204,7 +205,7 @@ func databaseFails(t *testing.T, pg *config.PostgreSQL) {
 	ok(t, err)
 	_, err = admin.ExecContext(t.Context(), `ALTER DATABASE `+name+` RESET default_transaction_read_only`) // for new connections
 	ok(t, err)
-	if pg.Port != server.port { // PgBouncer keeps its own until RECONNECT
+	if pg.Port != server.Port { // PgBouncer keeps its own until RECONNECT
 		endSessions()
 	}
 	ok(t, h.Flush(t.Context()))
@@ -236,7 +237,7 @@ func TestQueueingPointsNeverBlocksOnDatabase(t *testing.T) {
 func TestWritesResumeAfterTablesAreDropped(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
-	pg := server.database(t)
+	pg := server.Database(t)
 	c := settings("", pg)
 	c.Flush = 50 * time.Millisecond
 	h, err := New(c, slog.New(slog.NewTextHandler(logged{t}, nil)))
@@ -271,7 +272,7 @@ func TestWritesResumeAfterTablesAreDropped(t *testing.T) {
 func TestWritesContinueDuringPgDump(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
-	pg := server.database(t)
+	pg := server.Database(t)
 	h := open(t, settings("", pg))
 	now := time.Now().Truncate(24 * time.Hour).Add(12 * time.Hour)
 	h.Point("east", labels, interval, pointOf(now.AddDate(0, 0, -10), map[cluster.ID]int64{1: 4096}))
@@ -429,7 +430,7 @@ func burst(t testing.TB, h *History, events int) {
 func TestRejectedRowDoesNotBlockOthers(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
-	h := open(t, settings("", server.database(t)))
+	h := open(t, settings("", server.Database(t)))
 	_, err := h.db.ExecContext(t.Context(), `ALTER TABLE etcd_records ADD CHECK (id <> 'bad')`)
 	ok(t, err)
 	for _, id := range []string{"a", "bad", "b\x00\xff"} {

@@ -1,24 +1,16 @@
 package sql
 
 import (
-	"context"
 	"database/sql"
-	"errors"
-	"fmt"
 	"log/slog"
-	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
-	"sync"
-	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/postgrestest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
@@ -28,129 +20,13 @@ func TestMain(m *testing.M) {
 		return
 	}
 	code := m.Run()
-	server.stop()
+	server.Stop()
 	os.Exit(code)
 }
 
 // server is the PostgreSQL server for all tests. It is started by the first test
 // that needs it.
-var server postgresServer
-
-type postgresServer struct {
-	once      sync.Once
-	err       error
-	dir, bin  string
-	port      int
-	process   *exec.Cmd
-	databases atomic.Int64
-}
-
-const noPostgres = "*** NO POSTGRESQL (apt-get install postgresql): history in PostgreSQL is not tested ***"
-
-// command returns the command for one of PostgreSQL's programs.
-func (s *postgresServer) command(name string, args ...string) *exec.Cmd {
-	cmd := exec.Command(filepath.Join(s.bin, name), args...)
-	cmd.Dir, cmd.Env = s.dir, append(os.Environ(), "HOME="+s.dir)
-	asNobody(cmd)
-	return cmd
-}
-
-func (s *postgresServer) begin() error {
-	found, err := filepath.Glob("/usr/lib/postgresql/*/bin")
-	if path, lookErr := exec.LookPath("initdb"); lookErr == nil {
-		found = append(found, filepath.Dir(path))
-	}
-	if err != nil || len(found) == 0 {
-		return errors.New(noPostgres)
-	}
-	slices.Sort(found)
-	s.bin = found[len(found)-1]
-	if s.dir, err = os.MkdirTemp("", "postgres"); err != nil {
-		return err
-	}
-	if err := giveToNobody(s.dir); err != nil {
-		return err
-	}
-	if out, err := s.command("initdb", "-D", s.dir+"/data", "-U", "test", "--auth=trust", "-E", "UTF8", "--locale=C", "--no-sync").CombinedOutput(); err != nil {
-		return fmt.Errorf("initdb: %w\n%s", err, out)
-	}
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return err
-	}
-	s.port = l.Addr().(*net.TCPAddr).Port
-	if err := l.Close(); err != nil {
-		return err
-	}
-	return s.run()
-}
-
-// run starts the server and waits until it responds.
-func (s *postgresServer) run() error {
-	s.process = s.command("postgres", "-D", s.dir+"/data", "-k", s.dir, "-p", fmt.Sprint(s.port), "-c", "listen_addresses=127.0.0.1", "-c", "fsync=off")
-	log, err := os.OpenFile(filepath.Join(s.dir, "log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = log.Close() }()
-	s.process.Stdout, s.process.Stderr = log, log
-	if err := s.process.Start(); err != nil {
-		return err
-	}
-	db, err := openPostgres(s.config("postgres"))
-	if err != nil {
-		return err
-	}
-	defer func() { _ = db.Close() }()
-	for end := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
-		if err = db.PingContext(context.Background()); err == nil || time.Now().After(end) {
-			return err
-		}
-	}
-}
-
-// halt stops the server as in a crash.
-func (s *postgresServer) halt() {
-	_ = s.process.Process.Signal(syscall.SIGQUIT)
-	_ = s.process.Wait()
-}
-
-func (s *postgresServer) stop() {
-	if s.process != nil {
-		s.halt()
-	}
-	if s.dir != "" {
-		_ = os.RemoveAll(s.dir)
-	}
-}
-
-func (s *postgresServer) config(database string) *config.PostgreSQL {
-	return &config.PostgreSQL{Host: "127.0.0.1", Port: s.port, Database: database, User: "test", SSLMode: "disable", MaxConnections: 5}
-}
-
-// database creates a new database.
-func (s *postgresServer) database(t testing.TB) *config.PostgreSQL {
-	t.Helper()
-	suite.Starts(t, "PostgreSQL")
-
-	s.once.Do(func() { s.err = s.begin() })
-	if s.err != nil {
-		if s.err.Error() == noPostgres {
-			t.Skip(noPostgres)
-		}
-		t.Fatal(s.err)
-	}
-	db, err := openPostgres(s.config("postgres"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = db.Close() }()
-	name := fmt.Sprintf("t%d", s.databases.Add(1))
-	if _, err := db.ExecContext(t.Context(), "CREATE DATABASE "+name); err != nil {
-		t.Fatal(err)
-	}
-	return s.config(name)
-}
+var server postgrestest.Server
 
 // settings returns the default settings for a database at that place.
 func settings(path string, pg *config.PostgreSQL) config.Storage {
@@ -167,7 +43,7 @@ func onEachDatabase(t *testing.T, test func(t *testing.T, c config.Storage)) {
 	t.Run("sqlite", func(t *testing.T) { test(t, settings(filepath.Join(t.TempDir(), "a b%?#", "history.db"), nil)) })
 	t.Run("postgresql", func(t *testing.T) {
 		suite.Integration(t)
-		test(t, settings("", server.database(t)))
+		test(t, settings("", server.Database(t)))
 	})
 }
 

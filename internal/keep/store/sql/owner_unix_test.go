@@ -7,13 +7,15 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/postgrestest"
 )
 
 // TestDatabaseFilesBelongToDirectoryOwner: the service can open what root has imported into its directory.
 func TestDatabaseFilesBelongToDirectoryOwner(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	ok(t, giveToNobody(dir)) // if we are root
+	ok(t, postgrestest.GiveToNobody(dir)) // if we are root
 	path := filepath.Join(dir, "history.db")
 	open(t, settings(path, nil))
 	want, err := os.Stat(dir)

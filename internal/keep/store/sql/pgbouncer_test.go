@@ -12,6 +12,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/postgrestest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
@@ -29,7 +30,7 @@ func pooled(t *testing.T) *config.PostgreSQL {
 			t.Skip(noPgBouncer)
 		}
 	}
-	direct := server.database(t)
+	direct := server.Database(t)
 	dir, err := os.MkdirTemp("", "pgbouncer") // nobody cannot enter the test's directory
 	ok(t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
@@ -47,10 +48,10 @@ default_pool_size = 2
 server_login_retry = 1
 query_wait_timeout = 5
 `, direct.Port, port), 0o644))
-	ok(t, giveToNobody(dir))
+	ok(t, postgrestest.GiveToNobody(dir))
 	process := exec.Command(program, "--quiet", file)
 	process.Stderr = logged{t}
-	asNobody(process)
+	postgrestest.AsNobody(process)
 	ok(t, process.Start())
 	t.Cleanup(func() {
 		_ = process.Process.Kill()

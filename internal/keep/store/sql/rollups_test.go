@@ -107,7 +107,7 @@ func TestHistorySurvivesOtherRollups(t *testing.T) {
 				})
 
 				if j == (i+1)%len(rollupSettings) { // PostgreSQL is slower, so it gets each setting once on each side.
-					source, target := settings("", server.database(t)), settings("", server.database(t))
+					source, target := settings("", server.Database(t)), settings("", server.Database(t))
 					source.Rollups, target.Rollups = from, to
 					moveBetweenRollups(t, source, target)
 				}

@@ -184,7 +184,7 @@ func rowsAt(t *testing.T, h *History, l *rollupLevel, at time.Time) []store.Row 
 func TestApacheEditionIsTreatedAsPostgreSQL(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
-	pg := server.database(t)
+	pg := server.Database(t)
 	admin, err := openPostgres(pg)
 	ok(t, err)
 	defer func() { _ = admin.Close() }()

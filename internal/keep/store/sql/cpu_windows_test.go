@@ -1,0 +1,5 @@
+package sql
+
+import "time"
+
+func cpuTime() time.Duration { return 0 }
