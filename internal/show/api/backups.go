@@ -45,11 +45,17 @@ func (a *api) backups(q *apiRequest) (any, error) {
 		Location diagnose.BackupLocation `json:"location"`
 	}{Cluster: view.Verdict.Cluster, Backups: []backupJSON{}, Location: diagnose.BackupLocationOf(&view)}
 
+	limited, isLimited := a.Fleet.(scopedFleet)
+	isShared := isLimited && limited.sharesBackups(&view)
+
 	present := map[string]bool{}
 	collect := func(b store.Backup, exists bool) {
 		line := backupJSON{Time: b.Time, File: b.File, Exists: exists, By: b.By, Size: b.Size, SHA256: b.SHA256, Revision: b.Revision, Keys: b.Keys}
 		if !b.Proven.IsZero() {
 			line.Proven = &b.Proven
+		}
+		if isShared && b.SHA256 == "" { // Without a record, nothing shows which cluster the file belongs to.
+			line.File = withheld
 		}
 		answer.Backups = append(answer.Backups, line)
 	}

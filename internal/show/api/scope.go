@@ -26,7 +26,7 @@ const maxScopes = 64
 
 // scopedHandlerCache caches the API handlers for callers that may not see every cluster. Each handler serves all routes,
 // but its data sources contain only the visible clusters, so no route can reveal another cluster or needs its
-// own check. Only gaps in the event IDs reveal that other clusters exist.
+// own check. Only gaps in the event IDs and a shared backup location reveal that other clusters exist.
 type scopedHandlerCache struct {
 	mu       sync.Mutex // guards what follows
 	handlers map[string]http.Handler
@@ -148,19 +148,20 @@ func (f scopedFleet) Configs() []config.Cluster {
 }
 
 func (f scopedFleet) Views(ctx context.Context) []fleet.View {
-	return filterVisible(f.visible, f.all.Views(ctx), clusterOfView)
+	return mapEach(filterVisible(f.visible, f.all.Views(ctx), clusterOfView), f.redacted)
 }
 
 func (f scopedFleet) Latest() []fleet.View {
-	return filterVisible(f.visible, f.all.Latest(), clusterOfView)
+	return mapEach(filterVisible(f.visible, f.all.Latest(), clusterOfView), f.redacted)
 }
 
 func (f scopedFleet) Recent(ctx context.Context, maxAge time.Duration) []fleet.View {
-	return filterVisible(f.visible, f.all.Recent(ctx, maxAge), clusterOfView)
+	return mapEach(filterVisible(f.visible, f.all.Recent(ctx, maxAge), clusterOfView), f.redacted)
 }
 
 func (f scopedFleet) View(ctx context.Context, name string) (fleet.View, error) {
-	return ifVisible(f.visible, name, func() (fleet.View, error) { return f.all.View(ctx, name) })
+	v, err := ifVisible(f.visible, name, func() (fleet.View, error) { return f.all.View(ctx, name) })
+	return f.redacted(v), err
 }
 
 func (f scopedFleet) AwaitDisconnect(ctx context.Context, name string) {
@@ -175,11 +176,13 @@ func (f scopedFleet) PartialView(name string) (fleet.View, bool) {
 	if !f.visible[name] {
 		return fleet.View{}, false
 	}
-	return f.all.PartialView(name)
+	v, ok := f.all.PartialView(name)
+	return f.redacted(v), ok
 }
 
 func (f scopedFleet) RecentView(ctx context.Context, name string, maxAge time.Duration) (fleet.View, error) {
-	return ifVisible(f.visible, name, func() (fleet.View, error) { return f.all.RecentView(ctx, name, maxAge) })
+	v, err := ifVisible(f.visible, name, func() (fleet.View, error) { return f.all.RecentView(ctx, name, maxAge) })
+	return f.redacted(v), err
 }
 
 func (f scopedFleet) History(name string, since time.Time) ([]store.Point, error) {

@@ -1,0 +1,59 @@
+package api
+
+import (
+	"path/filepath"
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
+)
+
+// withheld replaces a file name or a message that may identify a hidden cluster.
+const withheld = "(hidden, because the backup location may be shared with a cluster that you may not read)"
+
+// sharesBackups reports whether the backup location of a cluster may contain files of a hidden cluster. A directory
+// can have several paths, so finding another cluster's backup in it is evidence too.
+func (f scopedFleet) sharesBackups(v *fleet.View) bool {
+	isForeign := func(n backup.Note) bool { return n.Reason.Foreign() }
+
+	return v.Backups != nil && slices.ContainsFunc(f.all.Configs(), func(other config.Cluster) bool {
+		path, err := filepath.Rel(v.Config.Backups.Place, other.Backups.Place)
+		isInside := err == nil && filepath.IsLocal(path)
+		return !f.visible[other.Name] && (isInside || slices.ContainsFunc(v.Backups.LeftOut, isForeign))
+	})
+}
+
+// redacted returns v without the file names and messages of a shared backup location. It copies what it changes,
+// because all callers share a view.
+func (f scopedFleet) redacted(v fleet.View) fleet.View {
+	if !f.sharesBackups(&v) {
+		return v
+	}
+
+	hideNote := func(n backup.Note) backup.Note { return backup.Note{Reason: n.Reason, Text: withheld} }
+	b := *v.Backups
+	b.LeftOut, b.Unread = mapEach(b.LeftOut, hideNote), mapEach(b.Unread, hideNote)
+	b.Hazards = mapEach(b.Hazards, func(backup.Hazard) backup.Hazard { return backup.Hazard{Text: check.BackupsEndangered.Check().Meaning} })
+	if !b.OK {
+		b.Failure = withheld
+	}
+	v.Backups = &b
+
+	v.Health.Findings = mapEach(v.Health.Findings, func(found check.Finding) check.Finding {
+		if found.ID == check.BackupsUnreadable || found.ID == check.BackupsEndangered {
+			found.Text = found.ID.Check().Meaning + " " + withheld
+		}
+		return found
+	})
+	return v
+}
+
+// mapEach returns a new list with the result of change for each element.
+func mapEach[T any](list []T, change func(T) T) (changed []T) {
+	for _, element := range list {
+		changed = append(changed, change(element))
+	}
+	return changed
+}
