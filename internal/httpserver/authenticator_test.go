@@ -70,6 +70,23 @@ func TestOnlyValidOIDCTokensAreAccepted(t *testing.T) {
 	}
 }
 
+// A proxy may add its own token to every request, including those of a health check.
+func TestOpenPathsIgnoreAnUnknownToken(t *testing.T) {
+	t.Parallel()
+	a := NewAuthenticator(identityOf(newIDP(t)), "", slog.New(slog.DiscardHandler))
+	s := serve(t, Options{Authenticator: a, Open: []string{"/-/healthy"}}, who)
+
+	for path, want := range map[string]int{"/-/healthy": http.StatusOK, "/metrics": http.StatusUnauthorized} {
+		r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "http://localhost"+path, nil)
+		r.Header.Set("Authorization", "Bearer unknown")
+		w := httptest.NewRecorder()
+		s.ServeHTTP(w, r)
+		if w.Code != want {
+			t.Errorf("%s returns %d, want %d", path, w.Code, want)
+		}
+	}
+}
+
 func TestLeewayWidensBothEndsOfValidity(t *testing.T) {
 	t.Parallel()
 	p := newIDP(t)

@@ -114,12 +114,13 @@ func (s *Server) identify(h http.Header, r *http.Request) (requestInfo, *Error) 
 		return info, nil
 	}
 
+	isOpen := slices.Contains(s.opts.Open, r.URL.Path)
 	caller, wrong := s.opts.Authenticator.identify(r)
 	switch {
 	case caller.Known:
 		caller.Local = info.caller.Local
 		info.caller, refusal = caller, nil
-	case wrong != nil && token == nil:
+	case wrong != nil && token == nil && !isOpen:
 		return info, wrong
 	}
 
@@ -137,7 +138,7 @@ func (s *Server) identify(h http.Header, r *http.Request) (requestInfo, *Error) 
 		info.authorizeErr = errNotLocal
 	}
 
-	if refusal != nil && (slices.Contains(s.opts.Open, r.URL.Path) || s.opts.Authenticator.Login().isPublicPath(r.URL.Path)) {
+	if refusal != nil && (isOpen || s.opts.Authenticator.Login().isPublicPath(r.URL.Path)) {
 		refusal = nil
 	}
 	if refusal != nil {
