@@ -19,7 +19,7 @@ func (u Usual) Whole(t testing.TB) string {
 	t.Helper()
 	var out strings.Builder
 	for _, title := range slices.Sorted(maps.Keys(u)) {
-		out.WriteString(record(title, written(t, u[title], "text"), "JSON", jsonLines(t, u[title])))
+		out.WriteString(record(title, Written(t, u[title], "text"), "JSON", jsonLines(t, u[title])))
 	}
 	return out.String()
 }
@@ -28,7 +28,7 @@ func (u Usual) Whole(t testing.TB) string {
 // each field and for each entry of a list. Only the lines that differ from the closest usual report are kept.
 func (u Usual) Record(t testing.TB, title string, r Report) string {
 	t.Helper()
-	text, lines := written(t, r, "text"), jsonLines(t, r)
+	text, lines := Written(t, r, "text"), jsonLines(t, r)
 
 	closest, fewest := "", lines
 	for _, name := range slices.Sorted(maps.Keys(u)) {
@@ -37,7 +37,7 @@ func (u Usual) Record(t testing.TB, title string, r Report) string {
 		}
 	}
 
-	if len(fewest) == 0 && text == written(t, u[closest], "text") {
+	if len(fewest) == 0 && text == Written(t, u[closest], "text") {
 		return fmt.Sprintf("=== %s\nThe same as for %s.\n\n", title, closest)
 	}
 	return record(title, text, "JSON, where it differs from that for "+closest, fewest)
@@ -71,7 +71,7 @@ type line struct{ path, value string }
 func jsonLines(t testing.TB, r Report) (lines []line) {
 	t.Helper()
 	var all struct{ Clusters []map[string]any }
-	decoder := json.NewDecoder(strings.NewReader(written(t, r, "json")))
+	decoder := json.NewDecoder(strings.NewReader(Written(t, r, "json")))
 	decoder.UseNumber() // A conversion to float64 would hide a change in the form of a number.
 	if err := decoder.Decode(&all); err != nil {
 		t.Fatal(err)

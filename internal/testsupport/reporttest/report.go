@@ -29,7 +29,8 @@ func OnHost(c checktest.Cluster, here *host.Host, logs check.Logs) Report {
 	return diagnose.New(diagnose.Input{View: c.CheckedView(), Config: settings, Now: checktest.Now, Host: here, Logs: logs})
 }
 
-func written(t testing.TB, r Report, format string) string {
+// Written returns a report in one of the formats of diagnose.
+func Written(t testing.TB, r Report, format string) string {
 	t.Helper()
 	var out strings.Builder
 	if err := diagnose.Write(&out, format, false, r); err != nil {

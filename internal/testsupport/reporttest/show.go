@@ -14,7 +14,7 @@ func Shown(t testing.TB, r Report) map[string]string {
 	t.Helper()
 	outputs := map[string]string{"top": screensOf(r)}
 	for _, format := range diagnose.Formats {
-		outputs["diagnose as "+format] = written(t, r, format)
+		outputs["diagnose as "+format] = Written(t, r, format)
 	}
 	return outputs
 }
