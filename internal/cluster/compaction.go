@@ -84,3 +84,11 @@ func (c Compaction) Stopped(now time.Time) bool {
 	}
 	return now.Sub(c.Last) > max(maxCompactionAge, 3*c.Interval)
 }
+
+// CompactionAdvice returns a clause that explains how to enable automatic compaction, unless the given exception
+// applies. It includes the mode, because a duration turns compaction off in revision mode, and because etcd 3.5
+// has no default mode when it reads a configuration file.
+func CompactionAdvice(unless string) string {
+	return "turn on automatic compaction, unless " + unless + ": " +
+		"set --auto-compaction-mode=periodic and --auto-compaction-retention=1h on every member, and restart one member at a time."
+}

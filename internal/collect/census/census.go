@@ -47,6 +47,8 @@ type Census struct {
 
 	// directories lists every directory, sorted by path. It is nil in a census that was parsed from JSON.
 	directories []directory
+	// wasCompacted is true if a compaction has removed revisions. It is false in a census that was parsed from JSON.
+	wasCompacted bool
 }
 
 // Database is the size of the file and its parts, in bytes.
@@ -146,6 +148,6 @@ func Count(file string) (*Census, error) {
 	if err != nil {
 		return nil, err
 	}
-	result.Revision = max(result.Revision, least)
+	result.Revision, result.wasCompacted = max(result.Revision, least), least > 1
 	return result, nil
 }

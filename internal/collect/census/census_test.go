@@ -265,10 +265,24 @@ func maintain(t *testing.T, cluster *etcdtest.Cluster, c *clientv3.Client, first
 	if second.OldRevisions != 0 || second.Bytes != first.Bytes || second.Database.Free == 0 {
 		t.Errorf("after compaction: %+v %+v", second.Size, second.Database)
 	}
+	wantCompactionAdvice(t, *first, true)
+	wantCompactionAdvice(t, *second, false)
 	near(second.Database.Compacted, first.Database.Compacted)
 	near(first.Database.Compacted, defragmented())
 	etcdtest.OK(t, second.Compare(first))
 	if g := second.Growth; g.OldBytes != -first.OldBytes || g.Bytes != 0 || g.Keys != 0 || g.Writes != 0 || len(g.Resources) == 0 {
 		t.Errorf("growth: %+v", g)
+	}
+}
+
+// wantCompactionAdvice checks what a census would advise if old revisions filled its file.
+func wantCompactionAdvice(t *testing.T, c Census, want bool) {
+	t.Helper()
+	c.Kubernetes, c.OldBytes = nil, c.Database.Total
+	text := textOf(t, &c)
+	for _, setting := range []string{"compaction-mode=periodic", "compaction-retention=1h", "COMPACTION_MODE=periodic"} {
+		if strings.Contains(text, setting) != want {
+			t.Errorf("the advice must name %s: %t\n%s", setting, want, text)
+		}
 	}
 }

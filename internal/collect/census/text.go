@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
 // Row limits for the tables in the text output. The JSON output is not limited by these.
@@ -144,11 +146,7 @@ func (t *textReport) writeNotes(c *Census) {
 	}
 
 	if c.OldBytes*2 > c.Database.Total {
-		remedy := "etcd removes them regularly with --auto-compaction-retention=1h (or ETCD_AUTO_COMPACTION_RETENTION=1h)."
-		if c.Kubernetes != nil {
-			remedy = "API servers remove them every five minutes, unless that has stopped: etcd-monitor render runbook EtcdCompactionStalled"
-		}
-		notes = append(notes, "Old revisions take more than half of the file. "+remedy)
+		notes = append(notes, "Old revisions take more than half of the file. "+c.adviseOnOldRevisions())
 	}
 	if c.Leases.Unused*2 > c.Leases.Count {
 		cause := ""
@@ -165,6 +163,19 @@ func (t *textReport) writeNotes(c *Census) {
 	if len(notes) > 0 {
 		t.line("\n* %s", strings.Join(notes, "\n* "))
 	}
+}
+
+// adviseOnOldRevisions suggests automatic compaction only if the database has never been compacted.
+func (c *Census) adviseOnOldRevisions() string {
+	const runbook = "etcd-monitor render runbook EtcdCompactionStalled"
+
+	switch {
+	case c.Kubernetes != nil:
+		return "API servers remove them every five minutes, unless that has stopped: " + runbook
+	case c.wasCompacted:
+		return "The database has been compacted before. If compactions have stopped: " + runbook
+	}
+	return host.Style{}.Rewrite("To limit them, " + cluster.CompactionAdvice("it is already on, or a client needs the whole history"))
 }
 
 func (t *textReport) writeKeys(heading string, keys []Key) {

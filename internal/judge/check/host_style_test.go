@@ -121,8 +121,12 @@ func TestHostFixCoversAllAffectedSettings(t *testing.T) {
 			given: all(asVariables, flags("--auto-compaction-retention=0"), nearlyFull),
 			want:  []string{"ETCD_AUTO_COMPACTION_MODE=periodic and --auto-compaction-retention=1h"},
 		},
-		"a file":              {given: all(configFile(""), nearlyFull), want: []string{"auto-compaction-retention: 1h", "/etc/etcd/config-file"}},
-		"etcd compacts":       {given: all(flags("--auto-compaction-retention=72"), nearlyFull), want: []string{`already "72"`}, never: "turn on"},
+		"a file":        {given: all(configFile(""), nearlyFull), want: []string{"auto-compaction-retention: 1h", "/etc/etcd/config-file"}},
+		"etcd compacts": {given: all(flags("--auto-compaction-retention=72"), nearlyFull), want: []string{`already "72"`}, never: "turn on"},
+		"a duration in revision mode": {
+			given: all(flags("--auto-compaction-mode=revision", "--auto-compaction-retention=1h"), nearlyFull),
+			want:  []string{"--auto-compaction-mode=periodic"}, never: `already "1h"`,
+		},
 		"Kubernetes compacts": {given: all(nearlyFull, kubernetes), want: []string{"filling up again"}, never: "auto-compaction"},
 	} {
 		s := newScene(t, c.given)

@@ -80,7 +80,7 @@ var spaceChecks = subject{name: Space, detectors: []func(*detectorRun){findAlarm
 		Explains:     []ID{DatabaseFillingUp},
 		Steps: fixedStep("Find out whether the API servers are still compacting etcd: "+
 			"the flag must be unset or non-zero, and the log must show no compaction errors. "+
-			"If the flag is 0 on purpose, the members need --auto-compaction-retention.",
+			"If the flag is 0 on purpose, "+cluster.CompactionAdvice("it is already on"),
 			"kubectl -n kube-system get pods -l component=kube-apiserver -o yaml | grep etcd-compaction-interval",
 			"kubectl -n kube-system logs -l component=kube-apiserver --tail=-1 | grep -i compact"),
 	},

@@ -42,7 +42,7 @@ func (c CompactionEvidence) PreventionAdvice() string {
 	case cluster.IsTrue(configured):
 		return fmt.Sprintf("%skeep less history, store less or %s. %v is already %s.", goal, raise, retention, retention.Quoted())
 	case withoutRequests && !configured.OK:
-		return goal + "keep less history (--auto-compaction-retention), store less or " + raise + ". etcd appears to compact itself already."
+		return goal + "keep less history, store less or " + raise + ". etcd appears to compact itself already."
 	}
 
 	condition := goal
@@ -52,8 +52,7 @@ func (c CompactionEvidence) PreventionAdvice() string {
 	return condition + c.EnableAdvice() + " The quota must hold the keys and up to two hours of history."
 }
 
-// EnableAdvice returns a clause that explains how to enable automatic compaction. It includes the mode, because
-// etcd 3.5 has no default mode when it reads a configuration file.
+// EnableAdvice returns [cluster.CompactionAdvice] with the exceptions that the evidence does not rule out.
 func (c CompactionEvidence) EnableAdvice() string {
 	unless := "a client compacts or needs the whole history"
 	if !c.Kubernetes.OK {
@@ -63,8 +62,7 @@ func (c CompactionEvidence) EnableAdvice() string {
 		unless = "it is already on, or " + unless
 	}
 
-	return "turn on automatic compaction, unless " + unless + ": " +
-		"set --auto-compaction-mode=periodic and --auto-compaction-retention=1h on every member, and restart one member at a time."
+	return cluster.CompactionAdvice(unless)
 }
 
 // Retention returns the local member's effective auto-compaction-retention setting, and whether it enables
@@ -85,7 +83,10 @@ func (c CompactionEvidence) Retention() (_ host.Setting, compacts cluster.Opt[bo
 	// The value is either a number or a duration. The parser that does not apply returns 0.
 	number, _ := strconv.Atoi(retention.Value.String())
 	period, _ := time.ParseDuration(retention.Value.String())
-	lacksMode := c.Local.Minor() == "3.5" && retention.Form == host.Key && c.Local.InUse().Get("auto-compaction-mode").Value.Absent()
 
-	return retention, cluster.Known((number > 0 || period > 0) && !lacksMode)
+	mode := c.Local.InUse().Get("auto-compaction-mode").Value
+	lacksMode := c.Local.Minor() == "3.5" && retention.Form == host.Key && mode.Absent()
+	byPeriod := period > 0 && mode.String() != "revision" // That mode keeps one revision for each nanosecond of a duration.
+
+	return retention, cluster.Known((number > 0 || byPeriod) && !lacksMode)
 }

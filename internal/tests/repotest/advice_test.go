@@ -1,6 +1,8 @@
 package repotest
 
 import (
+	"io/fs"
+	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -56,5 +58,41 @@ func eachMatch(t *testing.T, expression *regexp.Regexp, check func(path, text st
 
 	if !matched {
 		t.Errorf("no document matches %s", expression)
+	}
+}
+
+// In revision mode, etcd reads a retention of 1h as trillions of revisions, and never compacts again.
+func TestNoCompactionRetentionStandsWithoutItsMode(t *testing.T) {
+	retention := regexp.MustCompile(`--auto-compaction-retention|auto-compaction-retention[:=]|AUTO_COMPACTION_RETENTION|autoCompactionRetention`)
+	mode := regexp.MustCompile(`(?i)auto.?compaction.?mode`)
+	shipped := regexp.MustCompile(`\.(go|md|ya?ml|json|tpl|tmpl|txt|html|sh|service)$`)
+	forTests := regexp.MustCompile(`_test\.go$|testdata|testsupport|CHANGELOG`)
+
+	var inGo []string
+	walk(t, func(path string, d fs.DirEntry) {
+		if d.IsDir() || !shipped.MatchString(path) || forTests.MatchString(path) {
+			return
+		}
+		text, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		lines := strings.Split(string(text), "\n")
+		for i, line := range lines {
+			if !retention.MatchString(line) || strings.HasPrefix(strings.TrimSpace(line), "//") {
+				continue
+			}
+			if strings.HasSuffix(path, ".go") {
+				inGo = append(inGo, path)
+			}
+			if !mode.MatchString(line) && !mode.MatchString(lines[max(i-1, 0)]) {
+				t.Errorf("%s:%d names the retention without the mode", path, i+1)
+			}
+		}
+	})
+
+	if len(inGo) != 1 {
+		t.Errorf("exactly one function must word the advice on compaction, but it is in %q", inGo)
 	}
 }
