@@ -69,8 +69,15 @@ type Span struct {
 	Step time.Duration
 	Most int
 	// Aggregate is the function that the caller will apply to each Sum in the result. An archive that cannot
-	// build a full Sum applies the function itself and returns the result as a Sum of a single value.
+	// build a full Sum applies the function itself and returns the result of [SumOfAggregate].
 	Aggregate Aggregate
+}
+
+// InWholeSteps returns the span from the start of its first step to the end of its last one. Every store reads
+// this span, because a rollup cannot be split. A step of 0 changes nothing.
+func (s Span) InWholeSteps(step time.Duration) Span {
+	s.From, s.To = s.From.Truncate(step), s.To.Add(max(step-1, 0)).Truncate(step)
+	return s
 }
 
 // Aggregate is a function that reduces several values to one.

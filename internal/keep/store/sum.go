@@ -49,6 +49,20 @@ func binMidpoint(bin uint64) float64 {
 // SumOf returns the Sum of one value.
 func SumOf(v uint64) Sum { return Sum{N: 1, Min: v, Max: v, Last: v, Total: v} }
 
+// MaxAggregate is the largest value that [SumOfAggregate] accepts.
+const MaxAggregate = math.MaxInt64 / aggregateWeight
+
+// aggregateWeight is the number of values that an aggregate stands for, which gives its mean six decimal places.
+const aggregateWeight = 1_000_000
+
+// SumOfAggregate returns a Sum for a value that is already aggregated. Only its mean keeps the fraction, because
+// the other aggregates are measured values, which are whole numbers.
+func SumOfAggregate(v float64) Sum {
+	s := SumOf(uint64(math.Round(v)))
+	s.N, s.Total = aggregateWeight, uint64(math.Round(v*aggregateWeight))
+	return s
+}
+
 // Then returns the Sum of the values in s and next. The values in next must be the more recent ones.
 func (s Sum) Then(next Sum) Sum {
 	switch {

@@ -86,21 +86,22 @@ func storageUnavailable(err error) error {
 // their last name, and a replacement with the same name continues the series, as it does in Prometheus.
 func (c *historyMetric) series(past *store.Past, aggregate store.Aggregate, labels map[cluster.ID]string) []series {
 	sums := map[string]map[int64]store.Sum{} // by name, and by Unix time in milliseconds
-	for i := range past.Rows {
-		r := &past.Rows[i]
-		if r.Sums[c.metric].N == 0 || (r.Member != 0) != c.perMember {
-			continue
-		}
 
-		name, at := cmp.Or(labels[r.Member], past.Labels[r.Member], r.Member.String()), r.At.UnixMilli()
-		if sums[name] == nil {
-			sums[name] = map[int64]store.Sum{}
+	// Within a step, a member precedes its replacement: removed members come first, in the order of their rows.
+	for _, current := range []bool{false, true} {
+		for i := range past.Rows {
+			r := &past.Rows[i]
+			_, isCurrent := labels[r.Member]
+			if isCurrent != current || r.Sums[c.metric].N == 0 || (r.Member != 0) != c.perMember {
+				continue
+			}
+
+			name, at := cmp.Or(labels[r.Member], past.Labels[r.Member], r.Member.String()), r.At.UnixMilli()
+			if sums[name] == nil {
+				sums[name] = map[int64]store.Sum{}
+			}
+			sums[name][at] = sums[name][at].Then(r.Sums[c.metric])
 		}
-		earlier, later := sums[name][at], r.Sums[c.metric]
-		if _, current := labels[r.Member]; !current { // Within a step, a member precedes its replacement.
-			earlier, later = later, earlier
-		}
-		sums[name][at] = earlier.Then(later)
 	}
 
 	var list []series

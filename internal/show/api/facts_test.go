@@ -175,11 +175,11 @@ func TestHistoryAppliesStepAggregateAndLimit(t *testing.T) {
 	const path = "/api/v1/metrics/history?metric=member_db_size_bytes&from=1700000000&to=1700000040"
 	for query, want := range map[string]string{
 		"":                             "[[1.7e+09 4096] [1.70000001e+09 8192] [1.70000003e+09 12288] [1.70000004e+09 4096]]",
-		"&step=30s":                    "[[1.7e+09 6144] [1.70000003e+09 8192]]",
-		"&step=30s&aggregate=max":      "[[1.7e+09 8192] [1.70000003e+09 12288]]",
-		"&step=1m&aggregate=last":      "[[1.7e+09 4096]]",
-		"&step=1m&aggregate=p95":       "[[1.7e+09 12288]]",
-		"&step=1m&aggregate=min":       "[[1.7e+09 4096]]",
+		"&step=30s":                    "[[1.69999998e+09 4096] [1.70000001e+09 10240]]",
+		"&step=30s&aggregate=max":      "[[1.69999998e+09 4096] [1.70000001e+09 12288]]",
+		"&step=1m&aggregate=last":      "[[1.69999998e+09 12288]]",
+		"&step=1m&aggregate=p95":       "[[1.69999998e+09 12288]]",
+		"&step=1m&aggregate=min":       "[[1.69999998e+09 4096]]",
 		"&limit=1&duration=1h&cluster": "[[1.70000004e+09 4096]]",
 	} {
 		answer := answerOf(t, h, path+query)

@@ -82,19 +82,27 @@ func (a *api) history(q *apiRequest) (any, error) {
 		return nil, err
 	}
 
-	points, err := a.Fleet.History(name, from.Add(-time.Nanosecond))
+	span := store.Span{Cluster: name, From: from, To: to, Step: step, Most: min(limit, defaultPointsPerSeries), Aggregate: store.Aggregate(aggregate)}
+	span = span.InWholeSteps(step)
+
+	// Only a point from before the span shows that memory has all of the first step.
+	earlier := span.From.Add(-time.Minute)
+	points, err := a.Fleet.History(name, earlier)
 	if err != nil {
 		return nil, q.mapError(err)
 	}
-	points = slices.DeleteFunc(points, func(p store.Point) bool { return p.At.After(to) })
+	inMemory := store.CoversSince(points, earlier)
+	points = slices.DeleteFunc(points, func(p store.Point) bool {
+		beginsNextStep := step > 0 && p.At.Equal(span.To)
+		return p.At.Before(span.From) || p.At.After(span.To) || beginsNextStep
+	})
 	labels, err := a.Fleet.Labels(name)
 	if err != nil {
 		return nil, q.mapError(err)
 	}
 
-	span := store.Span{Cluster: name, From: from, To: to, Step: step, Most: min(limit, defaultPointsPerSeries), Aggregate: store.Aggregate(aggregate)}
-	past, truncated := store.Past{Source: "memory", Step: step, Rows: store.Merge(rowsOf(points), from, step)}, false
-	if a.Archive != nil && (source == "storage" || source != "memory" && !store.CoversSince(points, from)) {
+	past, truncated := store.Past{Source: "memory", Step: step, Rows: store.Merge(rowsOf(points), span.From, step)}, false
+	if a.Archive != nil && (source == "storage" || source != "memory" && !inMemory) {
 		past, truncated, err = a.readNewest(q, span, points)
 		if err != nil {
 			return nil, err

@@ -117,29 +117,61 @@ func (l authTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // buildQuery returns the PromQL expression that aggregates a metric over each step. If several exporters report
 // the same member, the maximum is used, because it comes from an exporter that could reach the member.
-func buildQuery(metric store.Metric, name, selector string, a store.Aggregate, step time.Duration) string {
-	over := model.Duration(step).String()
+func buildQuery(metric store.Metric, name, selector string, s store.Span, step time.Duration) string {
 	if histogram, ok := strings.CutSuffix(name, "_bucket"); ok {
 		// The second operand covers native histograms, which may be all that Prometheus stores. It takes the
 		// quantile first, because max() ignores native histograms.
 		return fmt.Sprintf("histogram_quantile(0.99, max by (member, le) (rate(%[1]s_bucket%[2]s[%[3]s])))"+
 			" or max by (member) (histogram_quantile(0.99, rate(%[1]s%[2]s[%[3]s])))", histogram, selector, model.Duration(max(step, rateWindow)))
 	}
+
+	a := s.Aggregate
 	if a == store.Worst {
 		a = store.Metrics[metric].Worst
 	}
-	values := fmt.Sprintf("%s_over_time(%s%s[%s])", a, name, selector, over)
-	if a == store.P95 {
-		values = fmt.Sprintf("quantile_over_time(0.95, %s%s[%s])", name, selector, over)
-	}
+	values := aggregateOver(a, name+selector, step, exporterSlot(s))
 	if step < oneScrapeWindow {
 		// A step without a scrape takes the value of the previous scrape, unless the series has ended.
-		values += fmt.Sprintf(" or (%[1]s%[2]s and last_over_time(%[1]s%[2]s[%[3]s]))", name, selector, model.Duration(oneScrapeWindow))
+		const previous = " or max by (member) (%[1]s offset 1ms and last_over_time(%[1]s[%[2]s] offset 1ms))"
+		values += fmt.Sprintf(previous, name+selector, model.Duration(oneScrapeWindow))
 	}
-	return "max by (member) (" + values + ")"
+	return values
 }
 
-// Past implements store.Archive. Each Sum holds a single value, which is s.Aggregate over one step. If the
+// exporterSlot returns the part of a step for which one exporter is chosen. An exporter that restarts at another
+// address has new series, so a choice for a whole day would hide an outage before the restart.
+func exporterSlot(s store.Span) time.Duration {
+	if s.To.Sub(s.From) > 300*24*time.Hour { // VictoriaMetrics limits a subquery to 100,000 points.
+		return time.Hour
+	}
+	return 5 * time.Minute
+}
+
+// aggregateOver returns the expression for an aggregate of each member's series over a step.
+func aggregateOver(a store.Aggregate, series string, step, slot time.Duration) string {
+	// A range includes its end and not its start. The offset reverses that, as in the other stores.
+	samples := func(d time.Duration) string { return fmt.Sprintf("%s[%s] offset 1ms", series, model.Duration(d)) }
+	highest := func(f store.Aggregate, d time.Duration) string {
+		return fmt.Sprintf("max by (member) (%s_over_time(%s))", f, samples(d))
+	}
+
+	// The subquery is a second short, because a range in Prometheus 2 includes both ends.
+	slots := fmt.Sprintf("[%s:%s]", model.Duration(step-time.Second), model.Duration(slot))
+	switch {
+	case a == store.P95:
+		// Prometheus interpolates between samples, so ask for the quantile that falls on the nearest rank.
+		const nearestRank = "scalar((ceil(max(%[1]s) * 95 / 100) - 1) / clamp_min(max(%[1]s) - 1, 1))"
+		return fmt.Sprintf("max by (member) (quantile_over_time("+nearestRank+", %[2]s))", highest("count", step), samples(step))
+	case a == store.Max, step%slot != 0:
+		return highest(a, step)
+	case a == store.Avg:
+		const weightedMean = "sum_over_time((%[1]s * %[2]s)%[3]s) / sum_over_time(%[2]s%[3]s)"
+		return fmt.Sprintf(weightedMean, highest(a, slot), highest("count", slot), slots)
+	}
+	return fmt.Sprintf("%s_over_time(%s%s)", a, highest(a, slot), slots)
+}
+
+// Past implements store.Archive. Each Sum holds only s.Aggregate over one step. If the
 // result for an old period is empty, Past retries with coarser steps, because only downsampled data may
 // remain.
 func (r *Reader) Past(ctx context.Context, s store.Span) (store.Past, error) {
@@ -148,6 +180,9 @@ func (r *Reader) Past(ctx context.Context, s store.Span) (store.Past, error) {
 	step := s.Step
 	if step <= 0 {
 		step = s.To.Sub(s.From) / time.Duration(max(s.Most, 1))
+		if slot := exporterSlot(s); step > slot {
+			step = step.Round(slot)
+		}
 	}
 
 	past, err := r.read(ctx, s, max(step.Round(time.Second), minStep))
@@ -172,13 +207,10 @@ func (r *Reader) Past(ctx context.Context, s store.Span) (store.Past, error) {
 }
 
 func (r *Reader) read(ctx context.Context, s store.Span, step time.Duration) (store.Past, error) {
-	past := store.Past{Source: "prometheus", Step: step, Until: s.To.Truncate(step)}
+	s = s.InWholeSteps(step)
+	past := store.Past{Source: "prometheus", Step: step, Until: s.From}
 	// Prometheus timestamps each value with the end of its step.
-	span := v1.Range{Start: s.From.Truncate(step).Add(step), End: past.Until, Step: step}
-	if span.End.Before(span.Start) {
-		past.Until = s.From
-		return past, nil
-	}
+	span := v1.Range{Start: s.From.Add(step), End: s.To, Step: step}
 
 	server := &compatClient{Client: r.client, rejectsExtraParams: &r.rejectsExtraParams, resolution: step / 2}
 	prometheus, selector := v1.NewAPI(server), r.naming.Selector(s.Cluster)
@@ -190,7 +222,7 @@ func (r *Reader) read(ctx context.Context, s store.Span, step time.Duration) (st
 	var mu sync.Mutex // guards rows and errs
 	rows, errs := map[rowKey]*store.Row{}, []error(nil)
 	fetch := func(metric store.Metric, name string) {
-		value, _, _, err := prometheus.QueryRange(ctx, buildQuery(metric, name, selector, s.Aggregate, step), span)
+		value, _, _, err := prometheus.QueryRange(ctx, buildQuery(metric, name, selector, s, step), span)
 		mu.Lock()
 		defer mu.Unlock()
 		matrix, ok := value.(model.Matrix)
@@ -220,6 +252,9 @@ func (r *Reader) read(ctx context.Context, s store.Span, step time.Duration) (st
 		return store.Past{}, err
 	}
 	past.Rows, past.Partial = sortedRows(rows), server.partialReason != ""
+	if len(past.Rows) > 0 {
+		past.Until = past.Rows[len(past.Rows)-1].At.Add(step)
+	}
 	if past.Partial {
 		r.partialLog.Do(func() {
 			r.log.Warn("received incomplete history from Prometheus", "cluster", s.Cluster, "reason", server.partialReason)
@@ -238,7 +273,7 @@ type rowKey struct {
 func fillRows(rows map[rowKey]*store.Row, id cluster.ID, metric store.Metric, values []model.SamplePair, step time.Duration) {
 	for _, v := range values {
 		value := float64(v.Value) * store.Metrics[metric].Scale
-		if math.IsNaN(value) || value < 0 || value > 1<<62 {
+		if math.IsNaN(value) || value < 0 || value > store.MaxAggregate {
 			continue
 		}
 		at := v.Timestamp.Time().Add(-step).UTC()
@@ -246,13 +281,14 @@ func fillRows(rows map[rowKey]*store.Row, id cluster.ID, metric store.Metric, va
 		if rows[key] == nil {
 			rows[key] = &store.Row{At: at, Member: id}
 		}
-		rows[key].Sums[metric] = store.SumOf(uint64(math.Round(value)))
+		rows[key].Sums[metric] = store.SumOfAggregate(value)
 	}
 }
 
+// sortedRows returns the rows, oldest first.
 func sortedRows(rows map[rowKey]*store.Row) []store.Row {
 	list := make([]store.Row, 0, len(rows))
-	for _, key := range slices.SortedFunc(maps.Keys(rows), func(a, b rowKey) int { return cmp.Or(cmp.Compare(a.member, b.member), cmp.Compare(a.at, b.at)) }) {
+	for _, key := range slices.SortedFunc(maps.Keys(rows), func(a, b rowKey) int { return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.member, b.member)) }) {
 		list = append(list, *rows[key])
 	}
 	return list
@@ -261,8 +297,8 @@ func sortedRows(rows map[rowKey]*store.Row) []store.Row {
 // queryMemberIDs returns the IDs of all members that the cluster had during the span, keyed by label. It also sets
 // past.Labels.
 func queryMemberIDs(ctx context.Context, prometheus v1.API, selector string, s store.Span, past *store.Past) (map[string]cluster.ID, error) {
-	length := model.Duration(max(s.To.Sub(s.From), past.Step).Round(time.Second))
-	const info = "group by (member, member_id) (last_over_time(etcd_monitor_member_info%s[%s]))"
+	length := model.Duration(s.To.Sub(s.From))
+	const info = "group by (member, member_id) (last_over_time(etcd_monitor_member_info%s[%s] offset 1ms))"
 	value, _, _, err := prometheus.Query(ctx, fmt.Sprintf(info, selector, length), s.To)
 	if err != nil {
 		return nil, err

@@ -112,7 +112,7 @@ func TestReaderLoadsHistoryFromRealPrometheus(t *testing.T) {
 		t.Fatal(err)
 	}
 	for aggregate, want := range map[store.Aggregate][2]float64{ // size and round trip of the step from 20 to 40 minutes
-		store.Avg: {1120.5, 2500}, store.Min: {1081, 1000}, store.Max: {1160, 4000}, store.Last: {1160, 1000}, store.P95: {1156, 4000}, store.Worst: {1160, 4000},
+		store.Avg: {1119.5, 2500}, store.Min: {1080, 1000}, store.Max: {1159, 4000}, store.Last: {1159, 4000}, store.P95: {1155, 4000}, store.Worst: {1159, 4000},
 	} {
 		got, err := reader.Past(t.Context(), store.Span{Cluster: "east", From: from, To: from.Add(2 * time.Hour), Step: 20 * time.Minute, Aggregate: aggregate})
 		if err != nil {
@@ -130,8 +130,8 @@ func TestReaderLoadsHistoryFromRealPrometheus(t *testing.T) {
 				continue
 			}
 			found = true
-			size, rtt := float64(r.Sums[store.Size].Last), float64(r.Sums[store.RTT].Last)
-			if math.Abs(size-want[0]) > 1 || math.Abs(rtt-want[1]) > 1 {
+			size, rtt := r.Sums[store.Size].Mean(), r.Sums[store.RTT].Mean()
+			if math.Abs(size-want[0]) > 0.01 || math.Abs(rtt-want[1]) > 0.01 {
 				t.Errorf("%s: size %g, round trip %g, want %v", aggregate, size, rtt, want)
 			}
 			if r.Sums[store.Up].Last != 1 {

@@ -68,7 +68,8 @@ func (h *History) Past(ctx context.Context, s store.Span) (store.Past, error) {
 		s.Step, s.Most = 0, limit
 	}
 	i, step := chooseLevel(h.levels, s, time.Now())
-	span := period{from: stepStart(s.From.Unix(), seconds(step)), to: s.To.Unix()}
+	s = s.InWholeSteps(step)
+	span := period{from: s.From.Unix(), to: s.To.Unix()}
 	if len(ids) == 0 {
 		past.Step = step
 		return past, nil
