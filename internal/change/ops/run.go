@@ -383,7 +383,7 @@ func (r *runner) do(ctx context.Context, handler stepHandler, f *Facts, s *Step)
 
 		// The transfer took time, in which a backup may have begun.
 		after, err := r.awaitAllowed(ctx, handler, s)
-		if err != nil {
+		if err != nil || handler.skippable(&after, s) {
 			return err
 		}
 		*f = after

@@ -83,9 +83,10 @@ const otherHistoryMeaning = "either it is from another cluster with the same ID,
 
 // outOfSequence returns the backups to leave out so that the revisions never decrease. byTime is sorted oldest first.
 //
-// A restore lowers the revision once, and the backups after it are the ones that matter. Only if high and low
-// revisions alternate are there two clusters. The lower ones are then left out, because the other cluster's backups
-// must not hide that ours have stopped, and those of a cluster with higher revisions are already known to be ahead.
+// A restore lowers the revision, and the backups after it are the ones that matter. Two clusters are assumed only if
+// high and low revisions alternate, and no backup here is old enough to have been restored. The lower ones are then
+// left out, because the other cluster's backups must not hide that ours have stopped. Those of a cluster with higher
+// revisions are already known to be ahead.
 func outOfSequence(byTime []Found) []Note {
 	conflict := func(f Found, age string, other Found) Note {
 		text := fmt.Sprintf("it ends at revision %d, but the %s backup %s ends at %d: %s",
@@ -95,15 +96,16 @@ func outOfSequence(byTime []Found) []Note {
 
 	var lower []Note
 	var highest Found
-	var resumed, alternating bool
+	var resumed, twoClusters bool
 	for _, f := range byTime {
 		if f.Record.Revision >= highest.Record.Revision {
 			highest, resumed = f, len(lower) > 0
 		} else {
-			lower, alternating = append(lower, conflict(f, "older", highest)), resumed
+			lower = append(lower, conflict(f, "older", highest))
+			twoClusters = resumed && f.Record.Revision < byTime[0].Record.Revision
 		}
 	}
-	if alternating {
+	if twoClusters {
 		return lower
 	}
 

@@ -72,6 +72,16 @@ var allNeighbours = []neighbours{
 		writeBackup(t, dir, "nightly.db", "payroll", payrollID)
 		return link
 	}},
+	{name: "a link, and files without a record", bossSees: "payroll-1.db.gpg", fill: func(t *testing.T, dir string) string {
+		link := filepath.Join(t.TempDir(), "link")
+		etcdtest.OK(t, os.Symlink(dir, link))
+		write(t, filepath.Join(dir, "payroll-1.db.gpg"), "-----BEGIN PGP MESSAGE-----\n"+strings.Repeat("x", 1<<16))
+		return link
+	}},
+	{name: "no directory, after a restore", bossSees: "shop-1.db", teamSees: "shop-1.db", fill: func(t *testing.T, dir string) string {
+		writeBackup(t, dir, "shop-1.db", "shop", shopID+1)
+		return t.TempDir()
+	}},
 	{name: "a subdirectory with other files", bossSees: "backup.log", fill: func(t *testing.T, dir string) string {
 		theirs := filepath.Join(dir, "payroll")
 		etcdtest.OK(t, os.Mkdir(theirs, 0o700))

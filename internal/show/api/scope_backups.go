@@ -3,6 +3,7 @@ package api
 import (
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
@@ -14,14 +15,21 @@ import (
 const withheld = "(hidden, because the backup location may be shared with a cluster that you may not read)"
 
 // sharesBackups reports whether the backup location of a cluster may contain files of a hidden cluster. A directory
-// can have several paths, so finding another cluster's backup in it is evidence too.
+// can have several paths, so a file in it can be evidence too, unless it is named after the cluster itself.
 func (f scopedFleet) sharesBackups(v *fleet.View) bool {
-	isForeign := func(n backup.Note) bool { return n.Reason.Foreign() }
+	if v.Backups == nil {
+		return false
+	}
 
-	return v.Backups != nil && slices.ContainsFunc(f.all.Configs(), func(other config.Cluster) bool {
+	isNamedAfter := func(cluster, file string) bool { return strings.HasPrefix(filepath.Base(file), cluster+"-") }
+	isOwn := func(file string) bool { return isNamedAfter(v.Config.Name, file) }
+	hasForeign := slices.ContainsFunc(v.Backups.LeftOut, func(n backup.Note) bool { return n.Reason.Foreign() && !isOwn(n.File) })
+
+	return slices.ContainsFunc(f.all.Configs(), func(other config.Cluster) bool {
 		path, err := filepath.Rel(v.Config.Backups.Place, other.Backups.Place)
 		isInside := err == nil && filepath.IsLocal(path)
-		return !f.visible[other.Name] && (isInside || slices.ContainsFunc(v.Backups.LeftOut, isForeign))
+		namesOther := func(b backup.Found) bool { return isNamedAfter(other.Name, b.Name) && !isOwn(b.Name) }
+		return !f.visible[other.Name] && (isInside || hasForeign || slices.ContainsFunc(v.Backups.All, namesOther))
 	})
 }
 

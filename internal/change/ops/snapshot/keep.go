@@ -99,12 +99,14 @@ func Keep(ctx context.Context, backend backup.Backend, saved backup.Found, count
 	return removeOldBackups(ctx, backend, ours, saved.Name, count, notice)
 }
 
-// series returns the files in one directory of the backend that are named like our backups of a cluster. The
+// series returns the files in one directory of the backend whose names [Name] has generated for a cluster. The
 // directory is "" for the top, and otherwise ends in a slash.
 func series(files []backup.File, directory, cluster string) []backup.File {
 	return slices.DeleteFunc(slices.Clone(files), func(f backup.File) bool {
 		parent, name := path.Split(f.Name)
-		return parent != directory || !strings.HasPrefix(name, fileNamePrefix(cluster)) || !strings.HasSuffix(name, Extension)
+		stamp, hasPrefix := strings.CutPrefix(name, fileNamePrefix(cluster))
+		_, err := time.Parse("20060102T150405Z"+Extension, stamp) // Parse accepts the milliseconds too.
+		return parent != directory || !hasPrefix || err != nil
 	})
 }
 

@@ -33,46 +33,50 @@ func TestRetentionDeletesOnlyOldBackupsOfSameCluster(t *testing.T) {
 	}{
 		"the oldest go, but not the last proven one": {
 			map[string]backup.Record{
-				"east-1.db": of("east", one, 1, true), "east-2.db": of("east", one, 2, true), "east-3.db": of("east", one, 3, false), "east-4.db": of("east", one, 4, false),
-				"before-upgrade.db": of("east", one, 1, true), "east-west-1.db": of("east-west", one, 1, true), "east-0.db": {},
-			}, 1, []string{"east-1.db", "east-3.db"}, "",
+				"east-20260501T030000.000Z.db": of("east", one, 1, true), "east-20260502T030000.000Z.db": of("east", one, 2, true), "east-20260503T030000.000Z.db": of("east", one, 3, false), "east-20260504T030000.000Z.db": of("east", one, 4, false),
+				"before-upgrade.db": of("east", one, 1, true), "east-west-20260501T030000.000Z.db": of("east-west", one, 1, true), "east-20260430T030000.000Z.db": {},
+			}, 1, []string{"east-20260501T030000.000Z.db", "east-20260503T030000.000Z.db"}, "",
+		},
+		"those that somebody has named stay": {
+			records: map[string]backup.Record{"east-weekly.db": of("east", one, 1, true), "east-2.db": of("east", one, 2, true), "east-20260503T030000Z.db": of("east", one, 3, true), "east-20260504T030000.000Z.db": of("east", one, 4, true)},
+			count:   1, removed: []string{"east-20260503T030000Z.db"},
 		},
 		"another cluster with the same name": {
-			map[string]backup.Record{"east-1.db": of("east", other, 1, true), "east-2.db": of("east", other, 2, true), "east-3.db": of("east", one, 3, true), "east-4.db": of("east", one, 4, true)},
+			map[string]backup.Record{"east-20260501T030000.000Z.db": of("east", other, 1, true), "east-20260502T030000.000Z.db": of("east", other, 2, true), "east-20260503T030000.000Z.db": of("east", one, 3, true), "east-20260504T030000.000Z.db": of("east", one, 4, true)},
 			1,
-			[]string{"east-3.db"},
+			[]string{"east-20260503T030000.000Z.db"},
 			`2 backups were not removed: they belong to another cluster named "east"`,
 		},
 		"another cluster with the same name and ID": {
 			map[string]backup.Record{
-				"east-1.db": of("east", one, 1, true), "east-2.db": changed(of("east", one, 2, true), func(r *backup.Record) { r.Revision = 7 }),
-				"east-3.db": of("east", one, 3, true), "east-4.db": of("east", one, 4, true),
-			}, 1, nil, "east-2.db ends at revision 7, but the older east-1.db ends at 100",
+				"east-20260501T030000.000Z.db": of("east", one, 1, true), "east-20260502T030000.000Z.db": changed(of("east", one, 2, true), func(r *backup.Record) { r.Revision = 7 }),
+				"east-20260503T030000.000Z.db": of("east", one, 3, true), "east-20260504T030000.000Z.db": of("east", one, 4, true),
+			}, 1, nil, "east-20260502T030000.000Z.db ends at revision 7, but the older east-20260501T030000.000Z.db ends at 100",
 		},
 		"a truncated one does not count": {
-			map[string]backup.Record{"east-1.db": of("east", one, 1, true), "east-2.db": of("east", one, 2, true), "east-3.db": changed(of("east", one, 3, true), func(r *backup.Record) { r.Size = 9 })},
+			map[string]backup.Record{"east-20260501T030000.000Z.db": of("east", one, 1, true), "east-20260502T030000.000Z.db": of("east", one, 2, true), "east-20260503T030000.000Z.db": changed(of("east", one, 3, true), func(r *backup.Record) { r.Size = 9 })},
 			1,
-			[]string{"east-1.db"},
+			[]string{"east-20260501T030000.000Z.db"},
 			"",
 		},
 		"a damaged one displaces no other": {
 			records: map[string]backup.Record{
-				"east-1.db": changed(of("east", one, 1, false), func(r *backup.Record) { r.Damage, r.DamagedSize, r.DamagedTail = "torn", 1, "78" }),
-				"east-2.db": of("east", one, 2, false),
-				"east-3.db": changed(of("east", one, 3, false), func(r *backup.Record) { r.Damage, r.DamagedSize, r.DamagedTail = "torn", 1, "78" }),
+				"east-20260501T030000.000Z.db": changed(of("east", one, 1, false), func(r *backup.Record) { r.Damage, r.DamagedSize, r.DamagedTail = "torn", 1, "78" }),
+				"east-20260502T030000.000Z.db": of("east", one, 2, false),
+				"east-20260503T030000.000Z.db": changed(of("east", one, 3, false), func(r *backup.Record) { r.Damage, r.DamagedSize, r.DamagedTail = "torn", 1, "78" }),
 			},
-			count: 1, removed: []string{"east-1.db"},
+			count: 1, removed: []string{"east-20260501T030000.000Z.db"},
 		},
 		"one from the future that the cluster has not reached": {
-			records: map[string]backup.Record{"east-1.db": of("east", one, 1, true), "east-2.db": of("east", one, 90000, true)},
-			count:   1, notice: "the older east-2.db ends at",
+			records: map[string]backup.Record{"east-20260501T030000.000Z.db": of("east", one, 1, true), "east-20260502T030000.000Z.db": of("east", one, 90000, true)},
+			count:   1, notice: "the older east-20260502T030000.000Z.db ends at",
 		},
 		"without a revision": {
-			map[string]backup.Record{"east-1.db": changed(of("east", one, 1, false), func(r *backup.Record) { r.Revision = 0 }), "east-2.db": of("east", one, 2, true)},
-			1, nil, "east-1.db was not removed: its revision is unknown",
+			map[string]backup.Record{"east-20260501T030000.000Z.db": changed(of("east", one, 1, false), func(r *backup.Record) { r.Revision = 0 }), "east-20260502T030000.000Z.db": of("east", one, 2, true)},
+			1, nil, "east-20260501T030000.000Z.db was not removed: its revision is unknown",
 		},
 		"without a cluster ID": {
-			map[string]backup.Record{"east-1.db": of("east", "", 1, true), "east-2.db": of("east", one, 2, true)},
+			map[string]backup.Record{"east-20260501T030000.000Z.db": of("east", "", 1, true), "east-20260502T030000.000Z.db": of("east", one, 2, true)},
 			1, nil, "1 backups were not removed",
 		},
 	} {
@@ -90,7 +94,7 @@ func TestRetentionDeletesOnlyOldBackupsOfSameCluster(t *testing.T) {
 				}
 			}
 			var notices []string
-			removed, err := Keep(t.Context(), at, backup.Found{Name: "east-5.db", Record: of("east", one, 5, true)}, c.count, func(text string) { notices = append(notices, text) })
+			removed, err := Keep(t.Context(), at, backup.Found{Name: "east-20260505T030000.000Z.db", Record: of("east", one, 5, true)}, c.count, func(text string) { notices = append(notices, text) })
 			slices.Sort(removed)
 			if err != nil || !slices.Equal(removed, c.removed) {
 				t.Errorf("removed %v, %v; want %v", removed, err, c.removed)
