@@ -8,8 +8,8 @@ import (
 var (
 	memberUp = gauge("etcd_monitor_member_up",
 		"Whether the member responds to a Status request in time. "+
-			"Absent if no endpoint leads to it, if it has never responded at its advertised address, "+
-			"or if its state is unknown (the TLS handshake failed, or permission was denied).", "cluster", "member")
+			"Without a working endpoint, it is 0 if the leader receives nothing from the member. "+
+			"Absent if its state is unknown, as when the TLS handshake fails or permission is denied.", "cluster", "member")
 	memberConfigured = gauge("etcd_monitor_member_configured",
 		"Whether a configured endpoint leads to this member and no other. "+
 			"0 means that the member is known only from the member list or through a load balancer.", "cluster", "member")

@@ -1,5 +1,12 @@
 package cluster
 
+// Service discovery often lists only healthy members, so a voter loses its endpoint just when it fails. One rule
+// covers every listed voter that no endpoint reaches:
+//
+//   - If it fails at its last address, it is judged by that failure, like a member with an endpoint.
+//   - Otherwise, it is down if the leader receives nothing from it.
+//   - Otherwise, its state is unknown. The quorum is still lost if such voters are too few to form one.
+
 import "slices"
 
 // withDropped returns the answers together with the failures in Observation.Dropped that count against a member
@@ -25,3 +32,19 @@ func withDropped(o Observation, main ID, list chosenList) []Answer {
 	}
 	return answers
 }
+
+// orRemembered returns the list, or the last confirmed one if only members without an endpoint are responding.
+// Discovery keeps its last endpoint even if that member is dead, and the survivors return no list without a login.
+func (l chosenList) orRemembered(o Observation) chosenList {
+	onlyDroppedRespond := slices.ContainsFunc(o.Dropped, Answer.Answered) && !slices.ContainsFunc(o.Answers, Answer.Answered)
+	if onlyDroppedRespond && !l.ok {
+		l.Members, l.ok = o.Remembered, len(o.Remembered) > 0
+	}
+	return l
+}
+
+// responds reports whether the member returned its Status, or responded at its last address.
+func (e rosterEntry) responds() bool { return e.best.Status != nil || e.best.NotServing }
+
+// isLeaderless reports whether the member at a last address rejected the read because it has no leader.
+func (a Answer) isLeaderless() bool { return a.NotServing && a.Read.Failure.Reason == ReasonNoLeader }

@@ -13,14 +13,15 @@ func Judge(o Observation) Verdict {
 	o.Answers = applyDisconnected(o)
 	o.Answers = identifyAnswers(o)
 	main, ids := mainCluster(o.Answers, o.Rivals)
-	list := chooseList(o, main)
+	list := chooseList(o, main).orRemembered(o)
+
+	// Rejected requests return no cluster ID, but they still show that etcd is up.
+	endpointIsUp := len(ids) > 0 || slices.ContainsFunc(o.Answers, Answer.Answered) || clientCertRejected(o.Answers)
 	o.Answers = withDropped(o, main, list)
 	r := newRoster(o, main, list)
 
 	v := Verdict{
 		Cluster: o.Cluster, Start: o.Start, Took: o.End.Sub(o.Start),
-		// Rejected requests return no cluster ID, but they still show that etcd is up.
-		Up:          len(ids) > 0 || slices.ContainsFunc(o.Answers, Answer.Answered) || clientCertRejected(o.Answers),
 		ClusterIDs:  ids,
 		MainCluster: main,
 		List:        list.Members,
@@ -28,6 +29,7 @@ func Judge(o Observation) Verdict {
 	}
 	v.SplitBrain = splitBrain(o, main, ids)
 	v.HasQuorum, v.QuorumUnknown = quorum(o, main, r, list)
+	v.Up = endpointIsUp || IsFalse(v.HasQuorum) // A response at a last address must not replace a page with nothing.
 	v.countMembers(r, list)
 	for _, e := range r.entries {
 		v.Members = append(v.Members, memberOf(e))
@@ -84,6 +86,9 @@ func memberOf(e rosterEntry) Member {
 	}
 	if !e.learner {
 		m.Confirmed, _ = e.confirmed()
+	}
+	if e.best.isLeaderless() {
+		m.HasLeader = Known(false)
 	}
 	m.Permissions = permissions(e.best)
 	return m

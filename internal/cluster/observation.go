@@ -25,8 +25,10 @@ type Observation struct {
 	// Dropped holds the latest failures at the last addresses of members that have lost their endpoint.
 	// Each has the member in Wanted and Last.
 	Dropped []Answer
-	// Remembered is the last confirmed member list from an earlier round. It is used only to identify
-	// and name members that have stopped responding.
+	// Unheard lists the members from which the leader receives nothing, according to its metrics.
+	Unheard []ID
+	// Remembered is the last confirmed member list from an earlier round. It identifies and names members
+	// that have stopped responding.
 	Remembered []ListedMember
 	// Rivals holds the conflicting cluster IDs from an earlier round in which several clusters responded. If
 	// an endpoint of one of these clusters stops responding, we assume that it still belongs to that cluster.
@@ -38,8 +40,7 @@ type Observation struct {
 	Connected []ID
 }
 
-// Answer holds one endpoint's responses in one pass of a round. If Status and StatusFailure are
-// both nil, the endpoint was not queried.
+// Answer holds one endpoint's responses in one pass of a round.
 type Answer struct {
 	Endpoint   string // the URL as configured or advertised
 	Configured bool   // false if the endpoint was discovered in a member list
@@ -68,7 +69,10 @@ type Answer struct {
 	// Alive is true if Status is overdue but the member has responded to another request, so it is
 	// slow rather than down.
 	Alive bool
-	Read  Read
+	// NotServing is true if etcd responded at a member's last address, but did not serve the read. Such an
+	// answer has neither a Status nor a StatusFailure.
+	NotServing bool
+	Read       Read
 	// ListFailure is the error from the MemberList RPC. It is nil if the RPC succeeded or was not
 	// sent to this endpoint.
 	ListFailure *Failure
@@ -85,7 +89,7 @@ func (a Answer) Identity() Identity {
 
 // Answered reports whether etcd responded at all, even if only to reject the request.
 func (a Answer) Answered() bool {
-	if a.Status != nil || a.Alive || a.Read.Confirmed() || a.Read.Outcome == ReadNotApplicable {
+	if a.Status != nil || a.Alive || a.NotServing || a.Read.Confirmed() || a.Read.Outcome == ReadNotApplicable {
 		return true
 	}
 	return a.StatusFailure != nil && a.StatusFailure.Reason.isAuthError()
@@ -201,8 +205,8 @@ type Read struct {
 // Confirmed reports whether the read proves a quorum.
 func (r Read) Confirmed() bool { return r.Outcome == ReadServed || r.Outcome == ReadDenied }
 
-// suggestsQuorumLoss reports whether the read failed in a way that suggests the quorum is lost.
-func (r Read) suggestsQuorumLoss() bool {
+// SuggestsQuorumLoss reports whether the read failed in a way that suggests the quorum is lost.
+func (r Read) SuggestsQuorumLoss() bool {
 	return r.Outcome == ReadFailed && r.Failure.Reason.suggestsQuorumLoss() && !r.deadlineTooShort()
 }
 

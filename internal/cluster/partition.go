@@ -13,7 +13,7 @@ package cluster
 func (v *Verdict) detectPartitions(r roster) {
 	respondingVoters, unconfirmedVoters := 0, 0
 	for _, e := range r.entries {
-		if !e.voter || e.best.Status == nil || e.cloneIndex > 0 {
+		if !e.voter || !e.responds() || e.cloneIndex > 0 {
 			continue
 		}
 		respondingVoters++
@@ -24,16 +24,15 @@ func (v *Verdict) detectPartitions(r roster) {
 
 	quorumSize, quorumSizeKnown := v.QuorumSize.Get()
 	for i, e := range r.entries {
-		st := e.best.Status
 		confirmed, _ := e.confirmed()
-		if !e.voter || st == nil || !confirmed.OK {
+		if !e.voter || !e.responds() || !confirmed.OK {
 			continue
 		}
 		switch p := &v.Members[i].Partition; {
 		case IsTrue(confirmed), v.Voters == Known(1):
 			*p = Known(false)
 		case IsTrue(v.HasQuorum): // Another member served a linearizable read.
-			*p = v.lacksCurrentLeader(st)
+			*p = v.lacksCurrentLeader(e.best)
 		case !quorumSizeKnown:
 		case unconfirmedVoters >= quorumSize:
 			*p = Known(true)
@@ -45,9 +44,12 @@ func (v *Verdict) detectPartitions(r roster) {
 
 // lacksCurrentLeader reports whether the member has no leader or follows a leader from an older term. For a
 // follower, the result is unknown unless a confirmed member has reported the current term.
-func (v *Verdict) lacksCurrentLeader(st *Status) Opt[bool] {
+func (v *Verdict) lacksCurrentLeader(a Answer) Opt[bool] {
 	term, termKnown := v.Term.Get()
+	st := a.Status
 	switch {
+	case st == nil:
+		return Known(a.isLeaderless())
 	case st.Leader == 0:
 		return Known(true)
 	case st.Leader == st.MemberID:

@@ -117,10 +117,10 @@ var partitions = []row{
 // A member that is denied the read proves the quorum, but reveals no term to compare with.
 func TestPartitionIsUnknownWithoutTheTerm(t *testing.T) {
 	v := Verdict{HasQuorum: Known(true)}
-	if got := v.lacksCurrentLeader(&Status{MemberID: 2, Leader: 1, Term: 2}); got.OK {
+	if got := v.lacksCurrentLeader(Answer{Status: &Status{MemberID: 2, Leader: 1, Term: 2}}); got.OK {
 		t.Errorf("a follower of an unknown term: got %v, want unknown", got)
 	}
-	if got := v.lacksCurrentLeader(&Status{MemberID: 2, Term: 2}); !IsTrue(got) {
+	if got := v.lacksCurrentLeader(Answer{Status: &Status{MemberID: 2, Term: 2}}); !IsTrue(got) {
 		t.Errorf("a member without a leader: got %v, want true", got)
 	}
 }

@@ -12,7 +12,8 @@ func QuorumSize(voters int) int { return voters/2 + 1 }
 //
 // One linearizable read served by any voter proves it. Proving the opposite takes
 // more: at least one voter must respond, and for every voter in the member list, the
-// read must have been refused, broken off or left unanswered for MinReadWait.
+// read must have been refused, broken off or left unanswered for MinReadWait. Voters without an
+// endpoint do not matter if they are too few to form a quorum, and no other voter has a leader.
 // Counting the members that respond proves nothing: three reachable members that cannot
 // reach each other have no quorum, and a single reachable member may well have one.
 //
@@ -25,7 +26,7 @@ func quorum(o Observation, main ID, r roster, list chosenList) (Opt[bool], Unkno
 		return Known(true), ""
 	}
 
-	voterResponded := slices.ContainsFunc(r.entries, func(e rosterEntry) bool { return e.voter && e.best.Status != nil })
+	voterResponded := slices.ContainsFunc(r.entries, func(e rosterEntry) bool { return e.voter && e.responds() })
 	if !voterResponded {
 		return Opt[bool]{}, noVoterReason(o.Answers, r, list)
 	}
@@ -38,15 +39,27 @@ func quorum(o Observation, main ID, r roster, list chosenList) (Opt[bool], Unkno
 		reasons = append(reasons, UnknownUnconfigured)
 	}
 	silenceCounts := advertisedURLsReachable(o, list) || readsFailOnHost(o) && !anyHasLeader(o.Answers)
+	voters, withoutEndpoint := 0, 0
 	for _, e := range r.entries {
-		isListedVoter := e.listed && !e.learner
-		readPresumedFailed := e.neverReached && len(e.answers) == 0 && silenceCounts
-		if !isListedVoter || readPresumedFailed {
+		if !e.listed || e.learner {
 			continue
 		}
-		if confirmed, reason := e.confirmed(); !confirmed.OK {
+
+		voters++
+		readPresumedFailed := e.neverReached && len(e.answers) == 0 && silenceCounts
+		switch confirmed, reason := e.confirmed(); {
+		case confirmed.OK, readPresumedFailed:
+		case reason == UnknownUnconfigured:
+			withoutEndpoint++
+		default:
 			reasons = append(reasons, reason)
 		}
+	}
+
+	// A voter that still has a leader may be part of a quorum, although its own read has failed.
+	mayHaveQuorum := withoutEndpoint >= QuorumSize(voters) || withoutEndpoint > 0 && anyHasLeader(o.Answers)
+	if mayHaveQuorum {
+		reasons = append(reasons, UnknownUnconfigured)
 	}
 
 	// If several reasons apply, report the one that comes first in QuorumUnknownReasons.

@@ -22,6 +22,8 @@ type rosterEntry struct {
 	best    Answer
 	// neverReached is true if the member has never responded at its advertised address.
 	neverReached bool
+	// unheard is true for a voter without answers from which the leader receives nothing.
+	unheard bool
 }
 
 // roster holds all known members of the main cluster, ordered by ID.
@@ -87,6 +89,7 @@ func newRoster(o Observation, main ID, list chosenList) roster {
 		}
 		e.started = !listed || list.started(m) || st != nil
 		e.voter = !e.learner && (listed || !list.ok)
+		e.unheard = e.voter && e.started && len(e.answers) == 0 && slices.Contains(o.Unheard, key.id.Member)
 		r.entries = append(r.entries, e)
 	}
 	return r
@@ -193,13 +196,13 @@ func bestAnswer(answers []Answer) Answer {
 }
 
 // up reports whether the member returned its Status or otherwise showed that it is running. The
-// result is unknown if no endpoint leads to the member, the deadline was too short, or the failure
+// result is unknown if nothing is known of a member without an endpoint, the deadline was too short, or the failure
 // is inconclusive.
 func (e rosterEntry) up() Opt[bool] {
-	if len(e.answers) == 0 {
+	if len(e.answers) == 0 && !e.unheard {
 		return Opt[bool]{}
 	}
-	if e.best.Status != nil || e.best.confirmed() && e.best.Identity() == e.id {
+	if e.responds() || e.best.confirmed() && e.best.Identity() == e.id {
 		return Known(true)
 	}
 	if slices.ContainsFunc(e.answers, func(a Answer) bool { return a.Alive }) {
@@ -227,7 +230,7 @@ func (e rosterEntry) confirmed() (Opt[bool], Unknown) {
 	if e.best.Status != nil {
 		return e.best.Read.interpretFailure()
 	}
-	if len(e.answers) == 0 {
+	if len(e.answers) == 0 && !e.unheard {
 		return Opt[bool]{}, UnknownUnconfigured
 	}
 	for _, a := range e.answers {
@@ -242,7 +245,7 @@ func (e rosterEntry) confirmed() (Opt[bool], Unknown) {
 // returns an unknown value and the reason why the failure is inconclusive.
 func (r Read) interpretFailure() (Opt[bool], Unknown) {
 	switch {
-	case r.suggestsQuorumLoss():
+	case r.SuggestsQuorumLoss():
 		return Known(false), ""
 	case r.deadlineTooShort():
 		return Opt[bool]{}, UnknownDeadlineTooShort

@@ -36,6 +36,18 @@ var topologies = []row{
 		m1 up 1, confirmed 0, partition 0, sees no leader
 		m2 up -, confirmed -, partition -, not configured, timeout
 		m3 up -, confirmed -, partition -, not configured, timeout`},
+	{"one voter without an endpoint cannot form a quorum", three.round(up(m1).leaderless(2), killed(m2)), `
+		quorum 0, claims 0, split brain 0 0
+		voters 3, up -, confirmed -, quorum size 2, tolerance -, stale
+		m1 up 1, confirmed 0, partition 0, sees no leader
+		m2 up 0, confirmed 0, partition -, refused
+		m3 up -, confirmed -, partition -, not configured`},
+	{"a voter without an endpoint may lead a slow one", three.round(up(m1).follows(m3, 2).hangs(), killed(m2)), `
+		quorum - unconfigured_members, claims 0, split brain 0 0
+		voters 3, up -, confirmed -, quorum size 2, tolerance -, stale
+		m1 up 1, confirmed 0, partition 0
+		m2 up 0, confirmed 0, partition -, refused
+		m3 up -, confirmed -, partition -, not configured`},
 	{"the monitor was restarted without a quorum, and advertised addresses work", three.round(
 		up(m1).leaderless(2), frozen(m2).discovered(), killed(m3).discovered()), `
 		quorum 0, claims 0, split brain 0 0

@@ -78,7 +78,7 @@ func readsFailOnHost(o Observation) bool {
 }
 
 // respondsWithoutQuorum reports whether a voter returned its Status, but did not serve the read in time.
-func respondsWithoutQuorum(a Answer) bool { return a.Status != nil && a.Read.suggestsQuorumLoss() }
+func respondsWithoutQuorum(a Answer) bool { return a.Status != nil && a.Read.SuggestsQuorumLoss() }
 
 // anyHasLeader reports whether a voter still has a leader although its read has failed. A leader steps down
 // within an election timeout of losing its majority, so such a cluster is slow rather than short of members.

@@ -404,3 +404,43 @@ func testDroppedMemberOnEtcd(t *testing.T, c *etcdtest.Cluster) {
 	etcdtest.OK(t, last.Freeze())
 	awaitUp("its peers no longer hear it", cluster.Known(false))
 }
+
+// Only real etcd shows how a member without a leader responds to a request without a login.
+func TestDroppedMemberIsSeenToBeCutOffOnRealEtcd(t *testing.T) {
+	suite.Integration(t)
+	for _, release := range []string{"3.4", "3.5", "3.6", "3.7"} {
+		t.Run(release, func(t *testing.T) {
+			t.Parallel()
+			options := etcdtest.Options{Proxied: true}
+			if release != "3.7" {
+				options.Binary = etcdtest.Binary(t, release)
+			}
+			c := etcdtest.New(t, options)
+			etcdtest.OK(t, c.EnableAuth(t.Context(), etcdtest.Auth{RootPassword: "secret"}))
+
+			f := New(Options{})
+			defer f.Stop()
+			etcdtest.OK(t, f.Apply(Settings{
+				Clusters: []config.Cluster{{Name: "red", Endpoints: c.Endpoints(), DialTimeout: 5 * time.Second, Auth: config.Auth{Username: "root", Password: "secret"}}},
+				Schedule: Schedule{HealthInterval: time.Minute, MetricsInterval: time.Second},
+			}))
+			f.Start()
+
+			await := func(what string, up, cutOff cluster.Opt[bool]) {
+				etcdtest.Eventually(t, 2*time.Minute, what, func() bool {
+					v := f.Views(t.Context())[0].Verdict
+					m := v.Member(cluster.ID(c.Member(2).ID()))
+					return m != nil && m.Up == up && m.Partition == cutOff && cluster.IsTrue(v.HasQuorum)
+				})
+			}
+			await("the member is healthy", cluster.Known(true), cluster.Known(false))
+
+			etcdtest.OK(t, f.monitors[0].observer.SetEndpoints(c.Endpoints()[:2]))
+			etcdtest.OK(t, c.Isolate(2, etcdtest.Blackhole))
+			await("the member is cut off", cluster.Known(true), cluster.Known(true))
+
+			c.Heal()
+			await("the member's state is unknown", cluster.Opt[bool]{}, cluster.Opt[bool]{})
+		})
+	}
+}

@@ -104,7 +104,8 @@ func (f *Fleet) newMonitor(cfg config.Cluster, history config.History) (*monitor
 
 	options := observe.Options{
 		Cluster: cfg, Logger: o.Logger, Vantage: o.Vantages[cfg.Name], OnRound: m.record, Handshakes: f.handshakes,
-		LocalTimeout: o.LocalTimeout, LinearizableTimeout: o.LinearizableTimeout, HeardByPeers: m.links.heard,
+		LocalTimeout: o.LocalTimeout, LinearizableTimeout: o.LinearizableTimeout,
+		HeardByPeers: m.links.heard, UnheardByLeader: m.links.unheardByLeader,
 	}
 	if o.UsePeerLinks {
 		options.PeerLinks = m.links.peers

@@ -105,6 +105,22 @@ func (l *peerLinks) heard(member cluster.ID, since time.Time, leaderless bool) c
 	return cluster.Known(connected && !missed)
 }
 
+// unheardByLeader returns the members that the leader has lost. Other members are no witnesses for a member that we
+// cannot reach at all, because they may be the ones that are cut off.
+func (l *peerLinks) unheardByLeader() (members []cluster.ID) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	for _, readings := range l.readings {
+		before, latest := readings[0].digest, readings[len(readings)-1].digest
+		isCurrent := readings[0].longBefore(latest) && time.Now().Before(l.expires)
+		if isCurrent && latest.Value(cluster.DigestIsLeader) == cluster.Known(1.0) {
+			members = append(members, cluster.DisconnectedPeers(before, latest)...)
+		}
+	}
+	return members
+}
+
 // settled reports whether all readable metrics have been followed for long enough to show a peer's silence.
 func (l *peerLinks) settled() bool {
 	l.mu.Lock()

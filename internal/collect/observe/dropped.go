@@ -3,7 +3,7 @@ package observe
 // Service discovery often lists only the members that are running, so a member loses its endpoint just when it
 // fails. This file keeps watching each member's last address until the member leaves etcd's member list.
 //
-// That address may belong to somebody else by now. It never gets a password or a token, and only its failures
+// That address may belong to somebody else by now. It never gets a password or a token, and only failures
 // are used, so nothing that responds there can look like a second cluster.
 
 import (
@@ -12,6 +12,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
@@ -29,7 +31,9 @@ type lastAddress struct {
 	configuredAt time.Time // when a round last used the endpoint for the member
 	taken        bool      // the endpoint is still configured, but leads elsewhere
 
-	failure *cluster.Answer // the latest one, unless the member has identified itself since
+	// failure is the latest one: no response, unless the member has identified itself since, or a read that is
+	// not served.
+	failure *cluster.Answer
 	// downSince is when the endpoint began to fail. It is zero unless it was still configured then.
 	downSince time.Time
 	// doubtful is true if the failure counts only with the confirmation of the member's peers.
@@ -74,7 +78,7 @@ func (o *Observer) rememberAddress(e *endpoint, a cluster.Answer, at time.Time) 
 		hasWorkingEndpoint := key.member == owner.Member && a.Identity() == owner
 		changedHands := key.member != owner.Member && key.url == e.URL && !e.Advertised
 		switch {
-		case hasWorkingEndpoint && o.isDropped(key, last), changedHands && last.failure == nil:
+		case hasWorkingEndpoint && o.isDropped(key, last), changedHands && (last.failure == nil || last.failure.NotServing):
 			delete(o.lastAddresses, key)
 		case changedHands:
 			last.taken, last.doubtful = true, true
@@ -115,13 +119,13 @@ func (o *Observer) isDropped(key memberURL, last *lastAddress) bool {
 // droppedAnswers returns the failures for cluster.Observation.Dropped. The caller must hold o.mu.
 func (o *Observer) droppedAnswers() (answers []cluster.Answer) {
 	for key, last := range o.lastAddresses {
-		if last.failure == nil || !o.isDropped(key, last) || o.mayBeRunning(key.member, last) {
+		if last.failure == nil || !o.isDropped(key, last) || !last.failure.NotServing && o.mayBeRunning(key.member, last) {
 			continue
 		}
 
 		answers = append(answers, cluster.Answer{
 			Endpoint: key.url, Wanted: key.member, Last: cluster.Identity{Cluster: last.cluster, Member: key.member}, Reached: true,
-			StatusFailure: last.failure.StatusFailure, Read: last.failure.Read,
+			StatusFailure: last.failure.StatusFailure, Read: last.failure.Read, NotServing: last.failure.NotServing,
 		})
 	}
 
@@ -161,19 +165,27 @@ func (o *Observer) checkDroppedAddress(key memberURL, last *lastAddress) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	last.checking, last.checkedAt = false, time.Now()
+	isMember := a.Identity() == cluster.Identity{Cluster: last.cluster, Member: key.member}
+	if last.failure != nil && last.failure.NotServing {
+		last.failure = nil
+	}
+
 	switch {
 	case err != nil:
 		o.opts.Logger.Warn("failed to check a member's last address", "cluster", o.opts.Cluster.Name, "endpoint", key.url, "err", err)
 	case isDown(a):
 		last.failure, last.doubtful = &a, last.answeredAt.Sub(last.configuredAt) > dropGrace
-	case a.Status == nil: // A rejection may come from a stranger, or from a member whose disk hangs.
-		last.answeredAt, last.doubtful = time.Now(), true
-	case a.Identity() == cluster.Identity{Cluster: last.cluster, Member: key.member}:
+	case a.Status != nil && !isMember: // A stranger tells us nothing about the member.
+	case a.Answered() && a.Read.SuggestsQuorumLoss():
+		last.answeredAt, last.failure = time.Now(), &cluster.Answer{NotServing: true, Read: a.Read}
+	case isMember:
 		last.answeredAt, last.failure, last.downSince = time.Now(), nil, time.Time{}
+	default: // A rejection may come from a stranger, or from a member whose disk hangs.
+		last.answeredAt, last.doubtful = time.Now(), true
 	}
 }
 
-// askWithoutLogin requests the Status at the URL, through a dialer of its own that knows no credentials. The
+// askWithoutLogin requests the Status and a read at the URL, through a dialer of its own that knows no credentials. The
 // certificates that it sees are not reported either.
 func (o *Observer) askWithoutLogin(url string) (cluster.Answer, error) {
 	anonymous := o.opts.Cluster
@@ -193,9 +205,14 @@ func (o *Observer) askWithoutLogin(url string) (cluster.Answer, error) {
 	// The long timeout spares a slow member, and lets a failure count as evidence against a quorum.
 	ctx, cancel := context.WithTimeout(o.ctx, o.opts.LinearizableTimeout)
 	defer cancel()
-	status, failure := conn.StatusUntil(ctx)
-	if failure == nil {
-		return cluster.Answer{Status: status}, nil
+	var a cluster.Answer
+	a.Status, a.StatusFailure = conn.StatusUntil(ctx)
+	if f := a.StatusFailure; !a.Answered() {
+		a.Read = cluster.Read{Outcome: cluster.ReadFailed, Failure: *f, Took: f.After}
+		return a, nil
 	}
-	return cluster.Answer{StatusFailure: failure, Read: cluster.Read{Outcome: cluster.ReadFailed, Failure: *failure}}, nil
+
+	// etcd checks for a leader, and waits for its quorum, before it rejects a read without a login.
+	a.Read = conn.ConfirmingRead(clientv3.WithRequireLeader(ctx))
+	return a, nil
 }

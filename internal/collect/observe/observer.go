@@ -38,6 +38,8 @@ type Options struct {
 	// HeardByPeers, if set, reports whether a member has been running after the given time, according to the
 	// other members' metrics. It must not call the Observer.
 	HeardByPeers func(member cluster.ID, since time.Time, leaderless bool) cluster.Opt[bool]
+	// UnheardByLeader, if set, supplies Unheard in cluster.Observation. It must not call the Observer.
+	UnheardByLeader func() []cluster.ID
 
 	// OnRound, if set, is called once at the end of each round, before the
 	// callers that wait for the round continue. Rounds may overlap. Those that Close interrupts are left out.

@@ -286,6 +286,9 @@ func (r *round) observation() cluster.Observation {
 	if peerLinks := r.observer.opts.PeerLinks; peerLinks != nil {
 		obs.Connected, obs.Disconnected = peerLinks()
 	}
+	if unheard := r.observer.opts.UnheardByLeader; unheard != nil {
+		obs.Unheard = unheard()
+	}
 	for _, q := range r.queries {
 		if !q.checkOnly {
 			obs.Answers = append(obs.Answers, r.partialAnswer(q, now))

@@ -149,6 +149,9 @@ func addDown(s *detectorRun, m *cluster.Member) {
 	case leads:
 		claim = StillLeads
 		briefs = slices.Insert(briefs, 0, "It is still leader, but we cannot reach its client port.")
+	case m.Unreached:
+		seen = " We have no working endpoint for it, and the leader receives nothing from it."
+		briefs = []string{"The leader receives nothing from it."}
 	case refused && peerPortOpen:
 		seen = " Nothing is listening at its client URL, although its peer port is open."
 		briefs = slices.Insert(briefs, 0, "Nothing is listening on the client port, but the peer port is open.")

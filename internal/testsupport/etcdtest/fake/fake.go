@@ -37,7 +37,8 @@ type Cluster struct {
 	view                       // state reported by members that have a leader
 	changed      chan struct{} // closed and replaced on every state change
 	extraMembers []*pb.Member
-	metricsParts [2]string // the /metrics text, split around the etcd_server_id series
+	received     map[[2]uint64]int // messages by receiver and sender; nil without ReportPeers
+	metricsParts [2]string         // the /metrics text, split around the etcd_server_id series
 }
 
 // New starts n members, with the first one as the leader. They are closed when

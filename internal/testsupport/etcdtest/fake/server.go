@@ -24,6 +24,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 )
 
 // Script describes how a member deviates from a healthy one. The zero value
@@ -126,6 +127,9 @@ func (s *Server) metrics(w http.ResponseWriter, r *http.Request) {
 	}
 
 	before, after := s.cluster.metricsAroundID()
+	if peers := s.cluster.peerMetrics(s); peers != "" {
+		before, after = peers, ""
+	}
 	if before == "" {
 		http.Error(w, "the member has no metrics", http.StatusNotFound)
 		return
@@ -201,6 +205,10 @@ func (s *Server) intercept(ctx context.Context, req any, info *grpc.UnaryServerI
 		if tokens := md.Get("token"); len(tokens) != 1 || tokens[0] != script.Token {
 			return nil, status.Error(codes.Unauthenticated, "etcdserver: invalid auth token")
 		}
+	}
+	needsLeader := len(metadata.ValueFromIncomingContext(ctx, rpctypes.MetadataRequireLeaderKey)) > 0
+	if needsLeader && s.cluster.viewOf(s.ID).leader == 0 {
+		return nil, rpctypes.ErrGRPCNoLeader
 	}
 	if err := script.Logins.checkToken(ctx, s.ID, req); err != nil {
 		return nil, err
