@@ -1,15 +1,24 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 )
 
 // CustomRuleNotes names the alerts that may arrive instead of those that the configuration turns off, delays or
-// demotes in the given rule sets.
+// demotes in the given rule sets. Pages come first.
 func CustomRuleNotes(f *File, sets ...string) (notes []string) {
 	all := changedRules(f.CustomRules())
+	for _, r := range all {
+		twin, remains := all.remainingPage(r)
+		if remains && (slices.Contains(sets, r.Alert.Set) || slices.Contains(sets, twin.Set)) {
+			notes = append(notes, fmt.Sprintf("%s is %s, but %s still pages for the same fault: if you load the %s rules, change that alert too",
+				r.Alert.Key(), r.change(), twin.Key(), twin.Set))
+		}
+	}
+
 	for _, r := range all {
 		if !slices.Contains(sets, r.Alert.Set) {
 			continue
@@ -38,6 +47,23 @@ func (all changedRules) ruleFor(a BundledAlert) CustomRule {
 		return all[i]
 	}
 	return CustomRule{Alert: a}
+}
+
+// remainingPage returns the page of another rule set that reports the same fault, and defeats the change to r.
+func (all changedRules) remainingPage(r CustomRule) (page BundledAlert, remains bool) {
+	i := slices.IndexFunc(BundledAlerts, r.Alert.isTwinOf)
+	if i < 0 || r.Alert.Severity != "critical" {
+		return BundledAlert{}, false
+	}
+
+	twin := all.ruleFor(BundledAlerts[i])
+	pagesEarlier := r.delay() > max(r.Alert.For, twin.delay())
+	return twin.Alert, twin.pages() && (!r.pages() || pagesEarlier)
+}
+
+// pages reports whether the alert is a page after the change.
+func (r CustomRule) pages() bool {
+	return !r.Off && cmp.Or(r.Severity, r.Alert.Severity) == "critical"
 }
 
 // arrivesInstead reports whether other can be sent because of the change to r.
