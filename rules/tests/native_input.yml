@@ -58,3 +58,24 @@ tests:
         exp_samples:
           - {value: 1, labels: 'ALERTS{alertname="EtcdServerTargetNeverUp",alertstate="firing",cluster="kube-etcd",instance="wrong:2381",severity="warning",origin="native",kind="target_never_up",type="monitoring"}'}
           - {value: 1, labels: 'ALERTS{alertname="EtcdServerTargetNeverUp",alertstate="firing",cluster="etcd-monitoring",instance="wrong:2381",severity="warning",origin="native",kind="target_never_up",type="monitoring"}'}
+
+  # The bundled rules never record this series. site_test.go renders them with a selector.
+  - name: no target matches the selector
+    interval: 1m
+    input_series:
+      - {series: 'etcd_server:no_targets{job="kube-etcd"}', values: '1x20'}
+    promql_expr_test:
+      - {eval_time: 14m, expr: 'ALERTS{alertname="EtcdServerNoTargets",alertstate="firing"}', exp_samples: []}
+      - eval_time: 20m
+        expr: ALERTS{alertname="EtcdServerNoTargets",alertstate="firing"}
+        exp_samples:
+          - {value: 1, labels: 'ALERTS{alertname="EtcdServerNoTargets",alertstate="firing",cluster="kube-etcd",severity="warning",origin="native",kind="target_never_up",type="monitoring"}'}
+
+  - name: the targets have disappeared, which the page already reports
+    interval: 1m
+    input_series:
+      - {series: 'etcd_server_id{instance="1",job="kube-etcd",server_id="1"}', values: '1x4 stale'}
+      - {series: 'etcd_server_has_leader{instance="1",job="kube-etcd"}', values: '1x4 stale'}
+      - {series: 'etcd_server:no_targets{job="kube-etcd"}', values: '_x5 1x25'}
+    promql_expr_test:
+      - {eval_time: 30m, expr: 'ALERTS{alertname="EtcdServerNoTargets"}', exp_samples: []}

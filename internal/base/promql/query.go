@@ -16,6 +16,9 @@ const DefaultJobMatcher = `job=~".*etcd.*"`
 // their job name. A site's selector replaces both matchers.
 const excludeCompanionJobs = `, job!~".*etcd-(monitor|operator|backup|defrag|druid)([^a-z].*)?"`
 
+// ifSelectorIsSet is a condition that is false in the bundled files, and true at a site that has a selector.
+const ifSelectorIsSet = "vector(0) > 0"
+
 // Options selects which placeholders (slots) [QueryForm] inserts in addition to those for label names.
 type Options struct {
 	// Native marks a query on etcd's own metrics. Its scraped series are restricted to the site's etcd targets.
@@ -46,6 +49,10 @@ func QueryForm(query string, o Options) (string, error) {
 			f.rewriteLabelArguments(node)
 		}
 	})
+
+	if at := strings.Index(query, ifSelectorIsSet); at >= 0 && o.Native {
+		f.insert(at+len("vector(0"), selectorSlot(" + 1"))
+	}
 
 	for name, usual := range o.Limits {
 		if found := f.rewriteLimit(expr, name, usual); found != 1 {

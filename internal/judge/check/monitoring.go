@@ -8,7 +8,7 @@ var monitoring = subject{name: Monitoring, checks: []Check{
 	monitorThrottled,
 	ruleOnlyCheck("monitor_down", "EtcdMonitorDown", "An exporter is not responding."),
 	ruleOnlyCheck("monitor_never_up", "EtcdMonitorNeverUp", "Prometheus has never reached an exporter."),
-	ruleOnlyCheck("target_never_up", "EtcdServerTargetNeverUp", "Prometheus has never reached a member."),
+	ruleOnlyCheck("target_never_up", "EtcdServerTargetNeverUp", "Prometheus has never reached a member, or has no target for any."),
 	ruleOnlyCheck("cluster_not_observed", "EtcdClusterNoLongerObserved", "A cluster is no longer monitored."),
 	ruleOnlyCheck("labels_replaced", "EtcdMonitorLabelsReplaced", "Prometheus is overwriting the label that distinguishes an exporter's clusters."),
 	ruleOnlyCheck("metrics_missing", "EtcdMetricsMissing", "Exporter metrics are missing, so some alerts cannot fire."),

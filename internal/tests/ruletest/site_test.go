@@ -298,3 +298,42 @@ func inOrder(all map[string][]rule, tests string) string {
 	tests = regexp.MustCompile(`(?m)^group_eval_order: \[[^]]*\]`).ReplaceAllString(tests, "")
 	return "group_eval_order: [" + strings.Join(slices.Compact(groups), ", ") + "]\n" + tests
 }
+
+// Many sites load the native rules without scraping etcd, so only a selector shows that targets are expected.
+func TestMissingTargetsWarnOnlyWithEtcdSelector(t *testing.T) {
+	suite.Rules(t)
+	t.Parallel()
+	const node = `up{job="node",instance="1"}`
+	for name, c := range map[string]struct {
+		site         promql.Site
+		series, want string
+	}{
+		"no selector":             {series: node},
+		"no selector, no targets": {series: "other"},
+		"other settings":          {site: promql.Site{Keep: []string{"team"}}, series: "other"},
+		"job":                     {site: promql.Site{Selector: `job="etcd"`}, series: node, want: `{cluster="etcd"}`},
+		"pattern":                 {site: promql.Site{Selector: `job=~"a|b"`}, series: node, want: `{cluster="unknown"}`},
+		"target is down":          {site: promql.Site{Selector: `job="etcd"`}, series: `up{job="etcd",instance="1"}`},
+		"up lacks the label":      {site: promql.Site{Selector: `role="store"`}, series: `etcd_server_id{role="store",instance="1"}`},
+		"own labels": {
+			site:   promql.Site{Selector: `etcd="a",team="b"`, ClusterLabel: "etcd", Keep: []string{"team"}},
+			series: node, want: `{etcd="a",team="b"}`,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			want := ""
+			if c.want != "" {
+				want = "{value: 1, labels: '" + c.want + "'}"
+			}
+			testSite(t, rules.Native, c.site, `
+    input_series:
+      - {series: '`+c.series+`', values: '0x20'}
+    promql_expr_test:
+      - eval_time: 20m
+        expr: count by (cluster, etcd, team) (ALERTS{alertname="EtcdServerNoTargets",alertstate="firing",severity="warning"})
+        exp_samples: [`+want+`]
+`)
+		})
+	}
+}
