@@ -11,6 +11,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
@@ -24,7 +25,9 @@ import (
 type lead struct {
 	runs string // the part of another command that shows the fault
 
-	column  string            // the column of a table that shows the amount, which only the rules judge
+	// An amount above a limit does not make a cluster unhealthy, so a remark must point it out.
+	amount  string            // the digest value that the alert compares
+	limit   string            // the threshold that it is compared with
 	finding check.ID          // the fault or its cause, which diagnose may see itself or hear of from the exporter
 	events  []store.EventType // what the exporter records each time that the fault comes and goes
 }
@@ -97,11 +100,11 @@ var leads = map[string]lead{
 
 	"EtcdFileDescriptorsNearLimit file_descriptors_near_limit": {runs: "render runbook EtcdFileDescriptorsNearLimit"},
 
-	"EtcdMemoryHigh memory_high":             {column: "memory"},
+	"EtcdMemoryHigh memory_high":             {amount: cluster.DigestResidentMemory, limit: config.ThresholdMemory},
 	"EtcdCPUHigh cpu_high":                   {finding: check.ShortOfCPU},
 	"EtcdSlowWatchers slow_watchers":         {finding: check.WatchersSlow},
-	"EtcdWatcherExplosion watcher_explosion": {column: "watchers"},
-	"EtcdWatcherLeak watcher_explosion":      {column: "watchers"},
+	"EtcdWatcherExplosion watcher_explosion": {amount: cluster.DigestWatchers, limit: config.ThresholdWatchers},
+	"EtcdWatcherLeak watcher_explosion":      {amount: cluster.DigestWatchers, limit: config.ThresholdWatchers},
 	"EtcdLeaseExplosion lease_explosion":     {runs: "lease list"},
 
 	"EtcdBenchmarkSLOViolated benchmark_slo_violated": {runs: "render runbook EtcdBenchmarkSLOViolated"},
@@ -190,8 +193,8 @@ func (l lead) checkDiagnose(t *testing.T, alert string) {
 	if l.events != nil {
 		expect("after it has ended", checktest.ThreeHealthy(), diagnose.Exporter{Events: l.threeTimes()}, check.RunbookCommand(alert))
 	}
-	if l.column != "" {
-		expect("while it lasts", checktest.WithWatchers(400, 400, 400), diagnose.Exporter{}, "  "+l.column)
+	if l.amount != "" {
+		l.checkRemark(t, alert)
 		return
 	}
 
@@ -203,6 +206,25 @@ func (l lead) checkDiagnose(t *testing.T, alert string) {
 
 	told := diagnose.Exporter{Findings: []diagnose.ExporterFinding{{ID: found.ID, Severity: found.Severity, Member: found.Member, Text: found.Text}}}
 	expect("if only the exporter finds it", checktest.ThreeHealthy(), told, found.Text, "read the runbook:")
+}
+
+// checkRemark puts a member at the alert's limit, and then above it. The report must point out only the latter.
+// A number in a table is not enough, because every report has that table.
+func (l lead) checkRemark(t *testing.T, alert string) {
+	const limit = 12_000
+	for amount, want := range map[float64]bool{limit: false, limit + 1: true} {
+		c := checktest.ThreeHealthy().Metrics(2, map[string]float64{l.amount: amount}).WithThreshold(l.limit, limit)
+		report := reporttest.Of(c)
+		var out strings.Builder
+		etcdtest.OK(t, diagnose.Write(&out, "text", false, report))
+
+		shown := slices.ContainsFunc(c.Findings(), func(f check.Finding) bool {
+			return f.Member == "m2" && slices.Contains(f.ID.Check().Thresholds, l.limit) && strings.Contains(out.String(), f.Text)
+		})
+		if shown != want || report.Health != cluster.Healthy {
+			t.Errorf("%s at %.0f: want a healthy report, with a remark: %t\n%s", alert, amount, want, &out)
+		}
+	}
 }
 
 // threeTimes returns the events of a fault that came and went three times, newest first.

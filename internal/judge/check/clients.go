@@ -6,6 +6,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
 // Clients groups the checks on the load from etcd's clients and the problems that they experience.
@@ -14,6 +15,7 @@ const Clients Subject = "Clients"
 // IDs of the client checks.
 const (
 	WatchersSlow     ID = "watchers_slow"
+	ManyWatchers     ID = "many_watchers"
 	MembersIdle      ID = "members_idle"
 	StreamsExhausted ID = "streams_exhausted"
 )
@@ -26,7 +28,7 @@ const (
 	idleFraction = 0.05
 )
 
-var clients = subject{name: Clients, detectors: []func(*detectorRun){eachMember(findSlowWatchers), findIdleMembers, eachMember(findExhaustedStreams)}, checks: []Check{
+var clients = subject{name: Clients, detectors: []func(*detectorRun){eachMember(findSlowWatchers), findIdleMembers, eachMember(findExhaustedStreams), eachMember(findManyWatchers)}, checks: []Check{
 	{
 		ID: WatchersSlow, Meaning: "Watchers on a member have been lagging for minutes.", Needs: []Source{MemberMetrics},
 		Traits: DecidesHealth, Alert: "EtcdSlowWatchers", Kinds: []string{"slow_watchers"},
@@ -40,6 +42,10 @@ var clients = subject{name: Clients, detectors: []func(*detectorRun){eachMember(
 	{
 		ID: StreamsExhausted, Meaning: "A member has nearly as many watch streams as its release allows on one TLS connection.",
 		Needs: []Source{MemberMetrics}, Limits: fmt.Sprintf("Reported at 90 %% of %d streams.", StreamLimit), Steps: upgradeSteps,
+	},
+	{
+		ID: ManyWatchers, Meaning: "A member has more watchers than the configured limit.", Needs: []Source{MemberMetrics},
+		Thresholds: []string{config.ThresholdWatchers}, Runbook: "EtcdWatcherExplosion",
 	},
 	ruleOnlyCheck("watcher_explosion", "EtcdWatcherExplosion", "The number of watchers has doubled within a day, or has been growing for days."),
 	ruleOnlyCheck("lease_explosion", "EtcdLeaseExplosion", "There are too many leases."),
@@ -113,5 +119,19 @@ func findExhaustedStreams(s *detectorRun, m *cluster.Member) {
 			"All clients of its gRPC gateway, such as APISIX, share one connection. "+
 			"If they use TLS and their requests hang, upgrade to %s or later.",
 			m.Label, streams, release, StreamLimit, fixed)
+	}
+}
+
+// findManyWatchers reports only a remark, because a large cluster may always have that many watchers.
+func findManyWatchers(s *detectorRun, m *cluster.Member) {
+	watchers, known := s.Digests[m.ID].Value(cluster.DigestWatchers).Get()
+	if !known || !s.exceeds(watchers, config.ThresholdWatchers) {
+		return
+	}
+
+	f := s.add(ManyWatchers, cluster.Info, m.Label, "Member %s has %.0f watchers, above the limit of %.0f. "+
+		"If their number keeps growing on few streams, a client is not cancelling its watches.", m.Label, watchers, s.limit(config.ThresholdWatchers))
+	if streams, known := s.Digests[m.ID].Value(cluster.DigestWatchStreams).Get(); known {
+		f.Figures = append(f.Figures, fmt.Sprintf("watch streams: %.0f", streams))
 	}
 }

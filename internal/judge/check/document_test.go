@@ -76,6 +76,11 @@ func writeSubject(page *strings.Builder, checks []check.Check) {
 	}
 	fmt.Fprintf(page, "\n## %s\n", heading)
 
+	if subject == check.Memory { // Released versions had a table of alert-only checks here.
+		writeFormerAnchor(page, "Memory only in the rules")
+		writeFormerAnchor(page, "Memory alert-only checks")
+	}
+
 	var byRules []string
 	for _, c := range checks {
 		if slices.Equal(c.Needs, []check.Source{check.Rules}) {

@@ -5,13 +5,17 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
 // Memory groups the checks on the members' memory use.
 const Memory Subject = "Memory"
 
-// MemoryBeyondDatabase is the ID of the check for memory use that the database size does not explain.
-const MemoryBeyondDatabase ID = "memory_beyond_database"
+// The IDs of the checks on memory use.
+const (
+	MemoryBeyondDatabase ID = "memory_beyond_database"
+	MemoryHigh           ID = "memory_high"
+)
 
 // These constants bound a member's expected memory use. Resident memory includes the memory-mapped database
 // and a key index of a similar size. Go's garbage collector doubles the live heap, and an idle member needs a
@@ -21,7 +25,7 @@ const (
 	memoryPerDatabaseByte = 5
 )
 
-var memory = subject{name: Memory, detectors: []func(*detectorRun){eachMember(findUnexplainedMemory)}, checks: []Check{
+var memory = subject{name: Memory, detectors: []func(*detectorRun){eachMember(findHighMemory), eachMember(findUnexplainedMemory)}, checks: []Check{
 	{
 		ID: MemoryBeyondDatabase, Meaning: "A member is using far more memory than its database size accounts for.",
 		Needs: []Source{MemberMetrics},
@@ -29,8 +33,19 @@ var memory = subject{name: Memory, detectors: []func(*detectorRun){eachMember(fi
 			display.Bytes(baselineMemory), memoryPerDatabaseByte),
 		Runbook: "EtcdMemoryHigh", Steps: reduceMemoryUse,
 	},
-	ruleOnlyCheck("memory_high", "EtcdMemoryHigh", "A member is using more memory than the configured limit."),
+	{
+		ID: MemoryHigh, Meaning: "A member is using more memory than the configured limit.", Needs: []Source{MemberMetrics},
+		Thresholds: []string{config.ThresholdMemory}, Alert: "EtcdMemoryHigh", AlertDiffers: "The alert is a warning, but the finding is only a remark.",
+	},
 }}
+
+func findHighMemory(s *detectorRun, m *cluster.Member) {
+	resident, measured := s.Digests[m.ID].Value(cluster.DigestResidentMemory).Get()
+	if measured && s.exceeds(resident, config.ThresholdMemory) {
+		s.add(MemoryHigh, cluster.Info, m.Label, "Member %s is using %s of memory, above the limit of %s.",
+			m.Label, display.Bytes(resident), display.Bytes(s.limit(config.ThresholdMemory)))
+	}
+}
 
 func findUnexplainedMemory(s *detectorRun, m *cluster.Member) {
 	digest := s.Digests[m.ID]

@@ -102,6 +102,7 @@ var Examples = []Example{
 	{check.WritesSlow, ThreeHealthy().With(SlowRequests(cluster.RequestWrite, 3, 4)), "more than a second for 3 of 4 writes in the last 5 minutes"},
 	{check.ClientReadsSlow, ThreeHealthy().With(SlowRequests(cluster.RequestRead, 15, 600)), "15 of 600 reads in the last 5 minutes. The slowest took about 1.5 s"},
 
+	{check.MemoryHigh, Of(WithDBSize(GiB/4)).Metrics(1, metricValues{cluster.DigestResidentMemory: GiB}).WithThreshold(config.ThresholdMemory, GiB/2), "above the limit of 512"},
 	{check.MemoryBeyondDatabase, Of(WithDBSize(GiB/64)).Metrics(1, metricValues{cluster.DigestResidentMemory: GiB}), "1.0 GiB of memory for a database of 16.0 MiB"},
 
 	{check.CertificateExpired, CertExpiresIn(-3 * time.Minute), "The certificate CN=m1 of https://m1:2379 expired 3 minutes ago."},
@@ -119,6 +120,7 @@ var Examples = []Example{
 	{check.TooOldForKubernetes, ForKubernetes(Of(WithVersion("3.5.23")), "3.6"), "requires etcd 3.5.24 or later"},
 
 	{check.WatchersSlow, ThreeHealthy().With(slowWatchers), "at least 3 have been behind for minutes"},
+	{check.ManyWatchers, Of(Healthy).Metrics(1, metricValues{cluster.DigestWatchers: 12000, cluster.DigestWatchStreams: 1}).WithThreshold(config.ThresholdWatchers, 10000), "has 12000 watchers"},
 	{check.MembersIdle, WithWatchers(400, 380, 2), "Hardly any client uses m3"},
 	{check.StreamsExhausted, Of(WithVersion("3.5.4")).Metrics(1, metricValues{cluster.DigestWatchStreams: 250}), "upgrade to 3.5.5"},
 
