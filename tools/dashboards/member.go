@@ -85,9 +85,9 @@ func requestPanels() []*panel {
 		graph("Error rate", "Percentage of unary requests that failed with a server error. The alerts use the rate of the whole cluster, which the Cluster dashboard shows. Requires the digest collector.",
 			rangeQuery("{{cluster}} {{member}}", m.errorRatio(perMember))).unit("percentunit").
 			linkRunbooks("EtcdGRPCErrorBudgetBurn", "EtcdGRPCErrorsSlowBurn").noDataHint(noDigestHint),
-		graph("Errors by method and code", "Errors per second, including those caused by clients. Streams that a client closes count as Canceled. Requires the digest collector.",
-			rangeQuery("{{cluster}} {{member}} {{method}}: {{code}}", m.requests("cluster, member, method, code", `code!="OK"`)+" > 0")).
-			unit("reqps").noDataHint("requires the digest collector, and a request that failed").inDetailsRow(),
+		graph("Errors by method and code", "Unary requests per second that failed with a server error, as the alerts count them. Requires the digest collector.",
+			rangeQuery("{{cluster}} {{member}} {{method}}: {{code}}", m.unaryRequests("cluster, member, method, code", serverErrorCodes)+" > 0")).
+			unit("reqps").noDataHint("requires the digest collector, and a server error").inDetailsRow(),
 		probeLatency("Linearizable read latency", aboutLinearizable, "{{cluster}} {{member}}", perMember, "read_linearizable"),
 		probeLatency("Serializable read latency", aboutSerializable, "{{cluster}} {{member}}", perMember, "read_serializable").inDetailsRow(),
 		graph("Apply duration p99", "Time from the commit of a proposal until the member has applied it. Healthy: below 10 ms. etcd 3.5 and later. Requires the digest collector.",

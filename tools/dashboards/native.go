@@ -132,7 +132,7 @@ func nativeRequests() []*panel {
 	}
 	all := handled(perCluster, alerted)
 	faults := aggregate("max", each, orZero(instanceScope.perSecond("grpc_server_handled_total", alerted, fault), instanceScope.perSecond("grpc_server_handled_total", alerted)))
-	failed := aggregate("sum", perInstance+", grpc_method, grpc_code", instanceScope.rate(each, "grpc_server_handled_total", ofEtcd, `grpc_code!="OK"`))
+	failed := aggregate("sum", perInstance+", grpc_method, grpc_code", instanceScope.rate(each, "grpc_server_handled_total", alerted, fault))
 
 	return []*panel{
 		graph("Request rate", "Unary gRPC requests per second by method.", rangeQuery("{{cluster}} {{grpc_method}}", handled("cluster, grpc_method", only)+" > 0")).
@@ -140,9 +140,9 @@ func nativeRequests() []*panel {
 		graph("Error rate", "Percentage of unary requests that failed with a server error. In etcd 3.5 and 3.6, requests that a client cancels may count too, with the code Unknown. Dashed line: the alert threshold, which applies to both the last five minutes and the last hour.",
 			rangeQuery("{{cluster}}", sumOfMembers(perCluster, faults)+"\n/\n("+all+" > 0)")).unit("percentunit").fixedThresholdLines(0.0144).
 			linkRunbooks("EtcdServerGRPCErrorBudgetBurn", "EtcdServerGRPCErrorsSlowBurn"),
-		graph("Errors by method and code", "Errors per second, including those caused by clients.",
+		graph("Errors by method and code", "Unary requests per second that failed with a server error, as the alerts count them.",
 			memberLines("{{instance}} {{grpc_method}}: {{grpc_code}}", failed+" > 0", "grpc_method", "grpc_code")).
-			unit("reqps").noDataHint("this graph shows only failed requests").inDetailsRow(),
+			unit("reqps").noDataHint("this graph shows only server errors").inDetailsRow(),
 		graph("Request latency p99 by method", "Latency as measured by etcd. Requires --metrics=extensive, unlike etcd-monitor's latency probes.",
 			rangeQuery("{{cluster}} {{grpc_method}}", clusterP99("cluster, grpc_method", "grpc_server_handling_seconds", only))).
 			unit("s").logarithmic().linkRunbooks("EtcdServerGRPCRequestsSlow").noDataHint("requires etcd with --metrics=extensive").inDetailsRow(),

@@ -126,13 +126,8 @@ const (
 	unaryMethods     = `method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream"`
 )
 
-// requests returns a query for gRPC requests per second, summed by the given labels. It counts each member's
-// series once, even if several exporters report it.
-func (s scope) requests(by string, matchers ...string) string {
-	return aggregate("sum", by, s.rate("cluster, member, service, method, code", "etcd_monitor_member_grpc_requests_total", matchers...))
-}
-
-// unaryRequests is like requests, but covers only the unary methods that the alerts count. It matches the
+// unaryRequests returns a query for the rate of the unary gRPC requests that the alerts count, summed by the given
+// labels. It counts each member's series once, even if several exporters report it. It matches the
 // gRPC service in either the service or the exported_service label, because without honor_labels Prometheus
 // renames the label if the scrape target has a service label too.
 func (s scope) unaryRequests(by string, matchers ...string) string {
