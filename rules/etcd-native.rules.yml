@@ -2113,6 +2113,29 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerTargetNeverUp.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
+      # Many sites load these rules without scraping etcd, so the last condition is false as bundled.
+      # Rendering with prometheus.etcd_selector makes it true, and adds that selector to `up`.
+      - record: etcd_server:no_targets
+        expr: (absent(up) unless on () etcd_server:target) and on () vector(0) > 0
+
+      # absent() has only the labels that the selector requires to be equal to a value.
+      - alert: EtcdServerNoTargets
+        expr: >-
+          group by (cluster) (label_replace(label_replace(label_join(
+            etcd_server:no_targets
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"), "cluster", "unknown", "cluster", ""))
+          unless on () ALERTS{alertname="EtcdServerClusterUnreachable"}
+        for: 15m
+        labels: {severity: warning, origin: native, kind: target_never_up, type: monitoring}
+        annotations:
+          summary: 'Prometheus has no targets for etcd cluster {{ $labels.cluster }}.'
+          description: No target matches prometheus.etcd_selector, so etcd cluster {{ $labels.cluster }} could fail without a native alert.
+          resolved: 'Prometheus had no targets for etcd cluster {{ $labels.cluster }}.'
+          command: etcd-monitor check prometheus http://localhost:9090
+          run_on: the Prometheus host
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerTargetNeverUp.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
   # The alert that mutes the consequences of a fault.
   - name: etcd-native-causes
     rules:

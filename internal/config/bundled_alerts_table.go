@@ -115,6 +115,7 @@ var BundledAlerts = []BundledAlert{
 	{Name: "EtcdServerMetricsMissing", Severity: "warning", Set: "native", For: 900 * time.Second},
 	{Name: "EtcdServerMultipleLeaders", Severity: "critical", Set: "native", For: 60 * time.Second, Lingers: true, HasSibling: true, Outage: true},
 	{Name: "EtcdServerMultipleLeaders", Severity: "warning", Set: "native", For: 600 * time.Second, HasSibling: true},
+	{Name: "EtcdServerNoTargets", Severity: "warning", Set: "native", For: 900 * time.Second},
 	{Name: "EtcdServerPeerRoundTripSlow", Severity: "warning", Set: "native", For: 360 * time.Second, Lingers: true, Covers: []string{"EtcdGRPCErrorBudgetBurn/warning", "EtcdGRPCErrorsSlowBurn", "EtcdLatencySLOBurn/warning", "EtcdMonitorScrapeSlow", "EtcdProbeLatencyHigh", "EtcdProposalsPending", "EtcdServerGRPCErrorsSlowBurn", "EtcdServerGRPCRequestsSlow", "EtcdServerHeartbeatSendFailures", "EtcdServerProposalsPending", "EtcdServerSlowApplies", "EtcdServerSlowReadIndex", "EtcdServerWritesSlow", "EtcdSlowApplies", "EtcdWritesSlow"}},
 	{Name: "EtcdServerProposalsFailing", Severity: "warning", Set: "native", For: 300 * time.Second},
 	{Name: "EtcdServerProposalsPending", Severity: "warning", Set: "native", For: 120 * time.Second},

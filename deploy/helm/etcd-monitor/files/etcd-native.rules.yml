@@ -1659,6 +1659,25 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerTargetNeverUp.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
+      - record: etcd_server:no_targets
+        expr: |-
+          (absent(up«selector:{SELECTOR}») unless on () etcd_server:target) and on () vector(0«selector: + 1») > 0
+      - alert: EtcdServerNoTargets
+        expr: |-
+          group by («cluster:»«keep:, LABEL») (label_replace(label_replace(label_join(
+            etcd_server:no_targets
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"), "«cluster:»", "unknown", "«cluster:»", "")) unless on () ALERTS{alertname="EtcdServerClusterUnreachable"}
+        for: 15m
+        labels: {severity: warning, origin: native, kind: target_never_up, type: monitoring}
+        annotations:
+          summary: 'Prometheus has no targets for etcd cluster {{ $labels.«cluster:» }}.'
+          description: No target matches prometheus.etcd_selector, so etcd cluster {{ $labels.«cluster:» }} could fail without a native alert.
+          resolved: 'Prometheus had no targets for etcd cluster {{ $labels.«cluster:» }}.'
+          command: etcd-monitor check prometheus http://localhost:9090
+          run_on: the Prometheus host
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerTargetNeverUp.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /
   - name: etcd-native-causes
     rules:
       - alert: EtcdServerFaultKnown
