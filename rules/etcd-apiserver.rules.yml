@@ -145,6 +145,16 @@ groups:
             unless on (cluster, job) etcd_requests_total
           , "was", "", "job"), "job", "", "cluster", ".+")) > 0)
 
+      # Whether more than 5 % of the writes failed in the last two minutes, 1 or 0.
+      - record: etcd_apiserver:write_errors:ongoing
+        expr: >-
+          sum by (cluster, job) (label_replace(label_join(
+            rate(etcd_request_errors_total{operation=~"create|update|delete",reason!="Conflict"}[2m])
+            or rate(apiserver_request_total{verb=~"POST|PUT|PATCH|APPLY|DELETE|DELETECOLLECTION",code=~"500|504"}[2m]) unless on (cluster, job) etcd_requests_total
+          , "was", "", "job"), "job", "", "cluster", ".+")) > bool 0.05 * sum by (cluster, job) (label_replace(label_join(
+            rate(etcd_requests_total{operation=~"create|update|delete"}[2m])
+          , "was", "", "job"), "job", "", "cluster", ".+") or on (cluster, job) etcd_apiserver:writes:rate5m)
+
       - alert: EtcdAPIServerDatabaseNearQuota
         expr: >-
           max by (cluster, storage) (label_replace(label_join(
@@ -317,6 +327,14 @@ groups:
           max by (cluster) (label_replace(label_join(
             etcd_apiserver:write_errors:ratio_rate5m > 0.5
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+          # The page does not start for a single episode that is over before it would fire.
+          unless on (cluster) (
+            label_replace(label_join(
+              etcd_apiserver:write_errors:ongoing == 0 and resets(etcd_apiserver:write_errors:ongoing[1h]) == 1
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+            and on (cluster) ALERTS{alertname="EtcdAPIServerWritesFailing",alertstate="pending",severity="critical"} offset 5m
+            unless on (cluster) ALERTS{alertname="EtcdAPIServerWritesFailing",alertstate="firing",severity="critical"}
+          )
           or (
             # holds
             0 * group by (cluster) (ALERTS{alertname="EtcdAPIServerWritesFailing",alertstate="firing",severity="critical"})

@@ -36,6 +36,16 @@ groups:
             last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[12m])
           , "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")) - time()
           < on (cluster) group_left () etcd_monitor:threshold{name="certificate_critical_seconds"}
+          # The page does not start if another file or subject has taken the certificate's place by then.
+          unless on (cluster, endpoint, file, subject) (
+            label_replace(label_join(
+              last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[12m])
+              and ignoring (file, subject) last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[90s])
+              unless on (cluster, endpoint, exported_endpoint, file, subject) last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[90s])
+            , "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")
+            and on (cluster, endpoint, file, subject) ALERTS{alertname="EtcdCertificateExpiring",alertstate="pending",severity="critical"} offset 10m
+            unless on (cluster, endpoint, file, subject) ALERTS{alertname="EtcdCertificateExpiring",alertstate="firing",severity="critical"}
+          )
           or (
             # holds
             0 * group by (cluster, endpoint, file, subject) (ALERTS{alertname="EtcdCertificateExpiring",alertstate="firing",severity="critical"})

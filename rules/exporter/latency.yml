@@ -272,13 +272,10 @@ groups:
           sum by (cluster, op) (etcd_monitor:probes:rate5m) >= 0.02
           and on (cluster, op) last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 30m)
           unless on (cluster) ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"}
-          # A single episode that ends before the page fires is ignored, unless it cost the quorum.
+          # A single episode that ends before the page fires is ignored.
           unless on (cluster, op) (
-            (
-              etcd_monitor:probes_bad:ongoing == 0 and resets(etcd_monitor:probes_bad:ongoing[1h]) == 1
-              and etcd_monitor:probes_bad:fast_burn offset 2m
-            )
-            unless on (cluster) min_over_time(etcd_monitor_cluster_has_quorum[8m]) == 0
+            etcd_monitor:probes_bad:ongoing == 0 and resets(etcd_monitor:probes_bad:ongoing[1h]) == 1
+            and etcd_monitor:probes_bad:fast_burn offset 2m
           )
           # So are restarts.
           unless on (cluster, op) (

@@ -21,15 +21,25 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsPending.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
+      # Whether proposals failed in the last two minutes, 1 or 0.
+      - record: etcd_monitor:proposals_failing:ongoing
+        expr: max by (cluster, member) (rate(etcd_monitor_member_proposals_failed_total[2m])) > bool 0
+
       # Proposals that fail for lack of a quorum are covered by EtcdQuorumLost. This
       # stays silent for as long as they are still within the window.
       # Each election causes a burst of failures. In a rolling restart, these bursts could
       # together outlast `for`.
       - alert: EtcdProposalsFailing
-        expr: >-
+        expr: |-
           max by (cluster, member) (increase(etcd_monitor_member_proposals_failed_total[5m])) > 5.5
           and on (cluster) max by (cluster) (min_over_time(etcd_monitor_cluster_has_quorum[10m])) == 1
           unless on (cluster) changes(etcd_monitor_cluster_leader_changes_total[5m]) > 0
+          # The alert does not start for a single episode that is over before it would fire.
+          unless on (cluster, member) (
+            etcd_monitor:proposals_failing:ongoing == 0 and resets(etcd_monitor:proposals_failing:ongoing[1h]) == 1
+            and on (cluster, member) ALERTS{alertname="EtcdProposalsFailing",alertstate="pending"} offset 5m
+            unless on (cluster, member) ALERTS{alertname="EtcdProposalsFailing",alertstate="firing"}
+          )
         for: 5m
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: proposals_failing, type: proposal_queue}
@@ -39,7 +49,7 @@ groups:
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='proposals_failing',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='proposals_failing',member=%q}[2m]))"
             $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
             {{ $value | printf "%.0f" }} proposals through {{ $labels.member }} in {{ $labels.cluster }} failed within five
-            minutes, although the cluster has a quorum.
+            minutes.
           resolved: 'Writes through member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were failing.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root

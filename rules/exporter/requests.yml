@@ -48,13 +48,27 @@ groups:
           etcd_monitor:grpc_errors:ratio1h > 14.4 * 0.001
           and on (cluster) etcd_monitor:grpc_errors:ratio5m > 14.4 * 0.001
 
+      # Whether requests failed at half that rate or more in the last two minutes, 1 or 0. A member that
+      # has been restarted has no series for errors.
+      - record: etcd_monitor:grpc_errors:ongoing
+        expr: >-
+          sum by (cluster) (max by (cluster, member, method, code) (
+            rate(etcd_monitor_member_grpc_requests_total{method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream", code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"}[2m])
+            or 0 * rate(etcd_monitor_member_grpc_requests_total{code="OK"}[2m])
+          )) > bool on (cluster) 7.2 * 0.001 * etcd_monitor:grpc_requests:rate5m
+
       # There are enough requests and enough history, and no outage page already reports that requests
-      # are failing. With hardly any traffic, the ratio is noise.
+      # are failing. With hardly any traffic, the ratio is noise. A single episode that ends before the
+      # page fires is ignored.
       - record: etcd_monitor:requests_conclusive
         expr: >-
           etcd_monitor:grpc_requests:rate5m > 1
           and on (cluster) last_over_time(etcd_monitor:grpc_requests:rate5m[10m] offset 30m)
           unless on (cluster) ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"}
+          unless on (cluster) (
+            etcd_monitor:grpc_errors:ongoing == 0 and resets(etcd_monitor:grpc_errors:ongoing[1h]) == 1
+            and on (cluster) ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="pending",severity="critical"} offset 2m
+          )
 
       # Tested in rules/tests/exporter_requests.yml.
       - alert: EtcdGRPCErrorBudgetBurn

@@ -24,17 +24,29 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsPending.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
+      # Whether proposals failed in the last two minutes, 1 or 0.
+      - record: etcd_server:proposals_failing:ongoing
+        expr: max by (cluster, job, via, instance, pod, member) (rate(etcd_server_proposals_failed_total[2m])) > bool 0
+
       # Without a leader all proposals fail, and EtcdServerQuorumLost or
       # EtcdServerMemberNoLeader fires.
       # Each election causes a burst of failures. In a rolling restart, these bursts could
       # together outlast `for`.
       - alert: EtcdServerProposalsFailing
-        expr: >-
+        expr: |-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             increase(etcd_server_proposals_failed_total[5m]) > 5
             and on (cluster, job, instance) last_over_time(etcd_server_has_leader[3m]) == 1
             unless on (cluster, job, instance) changes(etcd_server_leader_changes_seen_total[5m]) > 0
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+          # The alert does not start for a single episode that is over before it would fire.
+          unless on (cluster, via, instance, pod, member) (
+            label_replace(label_join(
+              etcd_server:proposals_failing:ongoing == 0 and resets(etcd_server:proposals_failing:ongoing[1h]) == 1
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+            and on (cluster, via, instance, pod, member) ALERTS{alertname="EtcdServerProposalsFailing",alertstate="pending"} offset 5m
+            unless on (cluster, via, instance, pod, member) ALERTS{alertname="EtcdServerProposalsFailing",alertstate="firing"}
+          )
         for: 5m
         labels: {severity: warning, origin: native, kind: proposals_failing, type: proposal_queue}
         annotations:

@@ -3,7 +3,7 @@ groups:
     rules:
       # Unary requests of clients. Streams are left out, because a watch that its client
       # closes counts as an error. etcd exports every code for every method, some 700 series
-      # that are nearly all 0, so only this rule reads them, and it keeps the failures that
+      # that are nearly all 0, so only this rule reads all of them, and it keeps the failures that
       # occur.
       - record: etcd_server:grpc_responses:rate5m
         expr: >-
@@ -113,6 +113,13 @@ groups:
           etcd_server:grpc_errors:ratio5m > 0.0144
           and on (cluster, job, via) sum_over_time(etcd_server:grpc_errors:rate5m[1h]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[1h]) > 0.0144
 
+      # Whether requests failed at half that rate or more in the last two minutes, 1 or 0.
+      - record: etcd_server:grpc_errors:ongoing
+        expr: >-
+          sum by (cluster, job, via) (label_replace(label_join(
+            rate(grpc_server_handled_total{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss"}[2m])
+          , "was", "", "job"), "job", "", "cluster", ".+")) > bool on (cluster, job, via) 0.0072 * etcd_server:grpc_requests:rate5m
+
       # Tested in rules/tests/native_requests.yml.
       - alert: EtcdServerGRPCErrorBudgetBurn
         expr: |-
@@ -129,6 +136,13 @@ groups:
                 , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
                 # It does not start while the short window contains an outage that has already paged.
                 unless on (cluster, via) last_over_time(ALERTS{origin="native",kind=~"quorum_lost|cluster_unreachable|alarm_active",severity!="none",alertstate="firing"}[5m])
+                # Nor does it start for a single episode that is over before it would fire.
+                unless on (cluster, via) (
+                  label_replace(label_join(
+                    etcd_server:grpc_errors:ongoing == 0 and resets(etcd_server:grpc_errors:ongoing[1h]) == 1
+                  , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+                  and on (cluster, via) ALERTS{alertname="EtcdServerGRPCErrorBudgetBurn",alertstate="pending"} offset 2m
+                )
               )
               # Once it is firing, those conditions no longer apply.
               or ALERTS{alertname="EtcdServerGRPCErrorBudgetBurn",alertstate="firing"}
