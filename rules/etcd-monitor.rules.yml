@@ -48,6 +48,10 @@
 #   its subject is unseen (cannot be measured), and *clears* when a measurement is back. If the
 #   annotations show the value, the held alert has the value 0, and they say that there is no
 #   measurement. A page that starts with the value 0 is held with 1.
+# * A range of five minutes outlasts a fault, but a page must start within two minutes of the repair.
+#   A series that ends in `:ongoing` says whether the last two minutes were bad, and each fall to 0
+#   ends an episode. The first episode in an hour is ignored if it is over when `for` elapses.
+#   That is decided no sooner, or each pause between bursts would restart `for`.
 # * A ruler may add its own labels to recorded series, so a join between a recorded series and
 #   any other series must use `on`.
 # * Limits come from etcd_monitor_threshold, which the exporter's flags and
@@ -1402,6 +1406,16 @@ groups:
             last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[12m])
           , "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")) - time()
           < on (cluster) group_left () etcd_monitor:threshold{name="certificate_critical_seconds"}
+          # The page does not start if another file or subject has taken the certificate's place by then.
+          unless on (cluster, endpoint, file, subject) (
+            label_replace(label_join(
+              last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[12m])
+              and ignoring (file, subject) last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[90s])
+              unless on (cluster, endpoint, exported_endpoint, file, subject) last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[90s])
+            , "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")
+            and on (cluster, endpoint, file, subject) ALERTS{alertname="EtcdCertificateExpiring",alertstate="pending",severity="critical"} offset 10m
+            unless on (cluster, endpoint, file, subject) ALERTS{alertname="EtcdCertificateExpiring",alertstate="firing",severity="critical"}
+          )
           or (
             # holds
             0 * group by (cluster, endpoint, file, subject) (ALERTS{alertname="EtcdCertificateExpiring",alertstate="firing",severity="critical"})
@@ -1829,13 +1843,10 @@ groups:
           sum by (cluster, op) (etcd_monitor:probes:rate5m) >= 0.02
           and on (cluster, op) last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 30m)
           unless on (cluster) ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"}
-          # A single episode that ends before the page fires is ignored, unless it cost the quorum.
+          # A single episode that ends before the page fires is ignored.
           unless on (cluster, op) (
-            (
-              etcd_monitor:probes_bad:ongoing == 0 and resets(etcd_monitor:probes_bad:ongoing[1h]) == 1
-              and etcd_monitor:probes_bad:fast_burn offset 2m
-            )
-            unless on (cluster) min_over_time(etcd_monitor_cluster_has_quorum[8m]) == 0
+            etcd_monitor:probes_bad:ongoing == 0 and resets(etcd_monitor:probes_bad:ongoing[1h]) == 1
+            and etcd_monitor:probes_bad:fast_burn offset 2m
           )
           # So are restarts.
           unless on (cluster, op) (
@@ -2179,15 +2190,25 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsPending.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
+      # Whether proposals failed in the last two minutes, 1 or 0.
+      - record: etcd_monitor:proposals_failing:ongoing
+        expr: max by (cluster, member) (rate(etcd_monitor_member_proposals_failed_total[2m])) > bool 0
+
       # Proposals that fail for lack of a quorum are covered by EtcdQuorumLost. This
       # stays silent for as long as they are still within the window.
       # Each election causes a burst of failures. In a rolling restart, these bursts could
       # together outlast `for`.
       - alert: EtcdProposalsFailing
-        expr: >-
+        expr: |-
           max by (cluster, member) (increase(etcd_monitor_member_proposals_failed_total[5m])) > 5.5
           and on (cluster) max by (cluster) (min_over_time(etcd_monitor_cluster_has_quorum[10m])) == 1
           unless on (cluster) changes(etcd_monitor_cluster_leader_changes_total[5m]) > 0
+          # The alert does not start for a single episode that is over before it would fire.
+          unless on (cluster, member) (
+            etcd_monitor:proposals_failing:ongoing == 0 and resets(etcd_monitor:proposals_failing:ongoing[1h]) == 1
+            and on (cluster, member) ALERTS{alertname="EtcdProposalsFailing",alertstate="pending"} offset 5m
+            unless on (cluster, member) ALERTS{alertname="EtcdProposalsFailing",alertstate="firing"}
+          )
         for: 5m
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: proposals_failing, type: proposal_queue}
@@ -2197,7 +2218,7 @@ groups:
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='proposals_failing',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='proposals_failing',member=%q}[2m]))"
             $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
             {{ $value | printf "%.0f" }} proposals through {{ $labels.member }} in {{ $labels.cluster }} failed within five
-            minutes, although the cluster has a quorum.
+            minutes.
           resolved: 'Writes through member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were failing.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -2310,13 +2331,27 @@ groups:
           etcd_monitor:grpc_errors:ratio1h > 14.4 * 0.001
           and on (cluster) etcd_monitor:grpc_errors:ratio5m > 14.4 * 0.001
 
+      # Whether requests failed at half that rate or more in the last two minutes, 1 or 0. A member that
+      # has been restarted has no series for errors.
+      - record: etcd_monitor:grpc_errors:ongoing
+        expr: >-
+          sum by (cluster) (max by (cluster, member, method, code) (
+            rate(etcd_monitor_member_grpc_requests_total{method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream", code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"}[2m])
+            or 0 * rate(etcd_monitor_member_grpc_requests_total{code="OK"}[2m])
+          )) > bool on (cluster) 7.2 * 0.001 * etcd_monitor:grpc_requests:rate5m
+
       # There are enough requests and enough history, and no outage page already reports that requests
-      # are failing. With hardly any traffic, the ratio is noise.
+      # are failing. With hardly any traffic, the ratio is noise. A single episode that ends before the
+      # page fires is ignored.
       - record: etcd_monitor:requests_conclusive
         expr: >-
           etcd_monitor:grpc_requests:rate5m > 1
           and on (cluster) last_over_time(etcd_monitor:grpc_requests:rate5m[10m] offset 30m)
           unless on (cluster) ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"}
+          unless on (cluster) (
+            etcd_monitor:grpc_errors:ongoing == 0 and resets(etcd_monitor:grpc_errors:ongoing[1h]) == 1
+            and on (cluster) ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="pending",severity="critical"} offset 2m
+          )
 
       # Tested in rules/tests/exporter_requests.yml.
       - alert: EtcdGRPCErrorBudgetBurn

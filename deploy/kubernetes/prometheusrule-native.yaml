@@ -930,7 +930,7 @@ spec:
       rules:
         # Unary requests of clients. Streams are left out, because a watch that its client
         # closes counts as an error. etcd exports every code for every method, some 700 series
-        # that are nearly all 0, so only this rule reads them, and it keeps the failures that
+        # that are nearly all 0, so only this rule reads all of them, and it keeps the failures that
         # occur.
         - record: etcd_server:grpc_responses:rate5m
           expr: >-
@@ -1040,6 +1040,13 @@ spec:
             etcd_server:grpc_errors:ratio5m > 0.0144
             and on (cluster, job, via) sum_over_time(etcd_server:grpc_errors:rate5m[1h]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[1h]) > 0.0144
 
+        # Whether requests failed at half that rate or more in the last two minutes, 1 or 0.
+        - record: etcd_server:grpc_errors:ongoing
+          expr: >-
+            sum by (cluster, job, via) (label_replace(label_join(
+              rate(grpc_server_handled_total{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss"}[2m])
+            , "was", "", "job"), "job", "", "cluster", ".+")) > bool on (cluster, job, via) 0.0072 * etcd_server:grpc_requests:rate5m
+
         # Tested in rules/tests/native_requests.yml.
         - alert: EtcdServerGRPCErrorBudgetBurn
           expr: |-
@@ -1056,6 +1063,13 @@ spec:
                   , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
                   # It does not start while the short window contains an outage that has already paged.
                   unless on (cluster, via) last_over_time(ALERTS{origin="native",kind=~"quorum_lost|cluster_unreachable|alarm_active",severity!="none",alertstate="firing"}[5m])
+                  # Nor does it start for a single episode that is over before it would fire.
+                  unless on (cluster, via) (
+                    label_replace(label_join(
+                      etcd_server:grpc_errors:ongoing == 0 and resets(etcd_server:grpc_errors:ongoing[1h]) == 1
+                    , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+                    and on (cluster, via) ALERTS{alertname="EtcdServerGRPCErrorBudgetBurn",alertstate="pending"} offset 2m
+                  )
                 )
                 # Once it is firing, those conditions no longer apply.
                 or ALERTS{alertname="EtcdServerGRPCErrorBudgetBurn",alertstate="firing"}
@@ -1218,17 +1232,29 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsPending.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
+        # Whether proposals failed in the last two minutes, 1 or 0.
+        - record: etcd_server:proposals_failing:ongoing
+          expr: max by (cluster, job, via, instance, pod, member) (rate(etcd_server_proposals_failed_total[2m])) > bool 0
+
         # Without a leader all proposals fail, and EtcdServerQuorumLost or
         # EtcdServerMemberNoLeader fires.
         # Each election causes a burst of failures. In a rolling restart, these bursts could
         # together outlast `for`.
         - alert: EtcdServerProposalsFailing
-          expr: >-
+          expr: |-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               increase(etcd_server_proposals_failed_total[5m]) > 5
               and on (cluster, job, instance) last_over_time(etcd_server_has_leader[3m]) == 1
               unless on (cluster, job, instance) changes(etcd_server_leader_changes_seen_total[5m]) > 0
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+            # The alert does not start for a single episode that is over before it would fire.
+            unless on (cluster, via, instance, pod, member) (
+              label_replace(label_join(
+                etcd_server:proposals_failing:ongoing == 0 and resets(etcd_server:proposals_failing:ongoing[1h]) == 1
+              , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
+              and on (cluster, via, instance, pod, member) ALERTS{alertname="EtcdServerProposalsFailing",alertstate="pending"} offset 5m
+              unless on (cluster, via, instance, pod, member) ALERTS{alertname="EtcdServerProposalsFailing",alertstate="firing"}
+            )
           for: 5m
           labels: {severity: warning, origin: native, kind: proposals_failing, type: proposal_queue}
           annotations:

@@ -75,6 +75,14 @@ groups:
             rate(apiserver_request_total{verb=~"POST|PUT|PATCH|APPLY|DELETE|DELETECOLLECTION",dry_run="",group!~"authentication.k8s.io|authorization.k8s.io",subresource!="token",resource!=""}[5m])
             unless on («cluster:», job«keep:, LABEL») etcd_requests_total
           , "was", "", "job"), "job", "", "«cluster:»", ".+")) > 0)
+      - record: etcd_apiserver:write_errors:ongoing
+        expr: |-
+          sum by («cluster:», job«keep:, LABEL») (label_replace(label_join(
+            rate(etcd_request_errors_total{operation=~"create|update|delete",reason!="Conflict"}[2m])
+            or rate(apiserver_request_total{verb=~"POST|PUT|PATCH|APPLY|DELETE|DELETECOLLECTION",code=~"500|504"}[2m]) unless on («cluster:», job«keep:, LABEL») etcd_requests_total
+          , "was", "", "job"), "job", "", "«cluster:»", ".+")) > bool 0.05 * sum by («cluster:», job«keep:, LABEL») (label_replace(label_join(
+            rate(etcd_requests_total{operation=~"create|update|delete"}[2m])
+          , "was", "", "job"), "job", "", "«cluster:»", ".+") or on («cluster:», job«keep:, LABEL») etcd_apiserver:writes:rate5m)
       - alert: EtcdAPIServerDatabaseNearQuota
         expr: |-
           max by («cluster:», storage«keep:, LABEL») (label_replace(label_join(
@@ -225,6 +233,14 @@ groups:
           max by («cluster:»«keep:, LABEL») (label_replace(label_join(
             etcd_apiserver:write_errors:ratio_rate5m > 0.5
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
+          # The page does not start for a single episode that is over before it would fire.
+          unless on («cluster:»«keep:, LABEL») (
+            label_replace(label_join(
+              etcd_apiserver:write_errors:ongoing == 0 and resets(etcd_apiserver:write_errors:ongoing[1h]) == 1
+            , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
+            and on («cluster:»«keep:, LABEL») ALERTS{alertname="EtcdAPIServerWritesFailing",alertstate="pending",severity="critical"} offset 5m
+            unless on («cluster:»«keep:, LABEL») ALERTS{alertname="EtcdAPIServerWritesFailing",alertstate="firing",severity="critical"}
+          )
           or (
             # holds
             0 * group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdAPIServerWritesFailing",alertstate="firing",severity="critical"})

@@ -1005,6 +1005,16 @@ groups:
             last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[12m])
           , "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")) - time()
           < on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="certificate_critical_seconds"}
+          # The page does not start if another file or subject has taken the certificate's place by then.
+          unless on («cluster:», endpoint, file, subject«keep:, LABEL») (
+            label_replace(label_join(
+              last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[12m])
+              and ignoring (file, subject) last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[90s])
+              unless on («cluster:», endpoint, exported_endpoint, file, subject«keep:, LABEL») last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[90s])
+            , "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")
+            and on («cluster:», endpoint, file, subject«keep:, LABEL») ALERTS{alertname="EtcdCertificateExpiring",alertstate="pending",severity="critical"} offset 10m
+            unless on («cluster:», endpoint, file, subject«keep:, LABEL») ALERTS{alertname="EtcdCertificateExpiring",alertstate="firing",severity="critical"}
+          )
           or (
             # holds
             0 * group by («cluster:», endpoint, file, subject«keep:, LABEL») (ALERTS{alertname="EtcdCertificateExpiring",alertstate="firing",severity="critical"})
@@ -1362,13 +1372,10 @@ groups:
           sum by («cluster:», op«keep:, LABEL») (etcd_monitor:probes:rate5m) >= 0.02
           and on («cluster:», op«keep:, LABEL») last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 30m)
           unless on («cluster:»«keep:, LABEL») ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"}
-          # A single episode that ends before the page fires is ignored, unless it cost the quorum.
+          # A single episode that ends before the page fires is ignored.
           unless on («cluster:», op«keep:, LABEL») (
-            (
-              etcd_monitor:probes_bad:ongoing == 0 and resets(etcd_monitor:probes_bad:ongoing[1h]) == 1
-              and etcd_monitor:probes_bad:fast_burn offset 2m
-            )
-            unless on («cluster:»«keep:, LABEL») min_over_time(etcd_monitor_cluster_has_quorum[8m]) == 0
+            etcd_monitor:probes_bad:ongoing == 0 and resets(etcd_monitor:probes_bad:ongoing[1h]) == 1
+            and etcd_monitor:probes_bad:fast_burn offset 2m
           )
           # So are restarts.
           unless on («cluster:», op«keep:, LABEL») (
@@ -1627,16 +1634,27 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsPending.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
+      - record: etcd_monitor:proposals_failing:ongoing
+        expr: |-
+          max by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_proposals_failed_total[2m])) > bool 0
       - alert: EtcdProposalsFailing
         expr: |-
-          max by («cluster:», member«keep:, LABEL») (increase(etcd_monitor_member_proposals_failed_total[5m])) > 5.5 and on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (min_over_time(etcd_monitor_cluster_has_quorum[10m])) == 1 unless on («cluster:»«keep:, LABEL») changes(etcd_monitor_cluster_leader_changes_total[5m]) > 0
+          max by («cluster:», member«keep:, LABEL») (increase(etcd_monitor_member_proposals_failed_total[5m])) > 5.5
+          and on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (min_over_time(etcd_monitor_cluster_has_quorum[10m])) == 1
+          unless on («cluster:»«keep:, LABEL») changes(etcd_monitor_cluster_leader_changes_total[5m]) > 0
+          # The alert does not start for a single episode that is over before it would fire.
+          unless on («cluster:», member«keep:, LABEL») (
+            etcd_monitor:proposals_failing:ongoing == 0 and resets(etcd_monitor:proposals_failing:ongoing[1h]) == 1
+            and on («cluster:», member«keep:, LABEL») ALERTS{alertname="EtcdProposalsFailing",alertstate="pending"} offset 5m
+            unless on («cluster:», member«keep:, LABEL») ALERTS{alertname="EtcdProposalsFailing",alertstate="firing"}
+          )
         for: 5m
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: proposals_failing, type: proposal_queue}
         annotations:
           summary: 'Writes through {{ $labels.member }} in etcd cluster {{ $labels.«cluster:» }} are failing.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='proposals_failing',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='proposals_failing',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }}{{ .Labels.cause }} {{ end -}} {{ $value | printf "%.0f" }} proposals through {{ $labels.member }} in {{ $labels.«cluster:» }} failed within five minutes, although the cluster has a quorum.
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='proposals_failing',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='proposals_failing',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }}{{ .Labels.cause }} {{ end -}} {{ $value | printf "%.0f" }} proposals through {{ $labels.member }} in {{ $labels.«cluster:» }} failed within five minutes.
           resolved: 'Writes through member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} were failing.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
           run_on: the exporter's host, as root
@@ -1734,9 +1752,18 @@ groups:
       - record: etcd_monitor:grpc_errors:fast_burn
         expr: |-
           etcd_monitor:grpc_errors:ratio1h > 14.4 * 0.001 and on («cluster:»«keep:, LABEL») etcd_monitor:grpc_errors:ratio5m > 14.4 * 0.001
+      - record: etcd_monitor:grpc_errors:ongoing
+        expr: |-
+          sum by («cluster:»«keep:, LABEL») (max by («cluster:», member, method, code«keep:, LABEL») (
+            rate(etcd_monitor_member_grpc_requests_total{method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream", code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"}[2m])
+            or 0 * rate(etcd_monitor_member_grpc_requests_total{code="OK"}[2m])
+          )) > bool on («cluster:»«keep:, LABEL») 7.2 * 0.001 * etcd_monitor:grpc_requests:rate5m
       - record: etcd_monitor:requests_conclusive
         expr: |-
-          etcd_monitor:grpc_requests:rate5m > 1 and on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor:grpc_requests:rate5m[10m] offset 30m) unless on («cluster:»«keep:, LABEL») ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"}
+          etcd_monitor:grpc_requests:rate5m > 1 and on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor:grpc_requests:rate5m[10m] offset 30m) unless on («cluster:»«keep:, LABEL») ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"} unless on («cluster:»«keep:, LABEL») (
+            etcd_monitor:grpc_errors:ongoing == 0 and resets(etcd_monitor:grpc_errors:ongoing[1h]) == 1
+            and on («cluster:»«keep:, LABEL») ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="pending",severity="critical"} offset 2m
+          )
       - alert: EtcdGRPCErrorBudgetBurn
         expr: |-
           # starts

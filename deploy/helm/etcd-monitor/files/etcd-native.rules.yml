@@ -756,6 +756,11 @@ groups:
       - record: etcd_server:grpc_errors:fast_burn
         expr: |-
           etcd_server:grpc_errors:ratio5m > 0.0144 and on («cluster:», job, via«keep:, LABEL») sum_over_time(etcd_server:grpc_errors:rate5m[1h]) / on («cluster:», job, via«keep:, LABEL») sum_over_time(etcd_server:grpc_requests:rate5m[1h]) > 0.0144
+      - record: etcd_server:grpc_errors:ongoing
+        expr: |-
+          sum by («cluster:», job, via«keep:, LABEL») (label_replace(label_join(
+            rate(grpc_server_handled_total{«selector:SELECTOR,»grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss"}[2m])
+          , "was", "", "job"), "job", "", "«cluster:»", ".+")) > bool on («cluster:», job, via«keep:, LABEL») 0.0072 * etcd_server:grpc_requests:rate5m
       - alert: EtcdServerGRPCErrorBudgetBurn
         expr: |-
           # starts
@@ -771,6 +776,13 @@ groups:
                 , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
                 # It does not start while the short window contains an outage that has already paged.
                 unless on («cluster:», via«keep:, LABEL») last_over_time(ALERTS{origin="native",kind=~"quorum_lost|cluster_unreachable|alarm_active",severity!="none",alertstate="firing"}[5m])
+                # Nor does it start for a single episode that is over before it would fire.
+                unless on («cluster:», via«keep:, LABEL») (
+                  label_replace(label_join(
+                    etcd_server:grpc_errors:ongoing == 0 and resets(etcd_server:grpc_errors:ongoing[1h]) == 1
+                  , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
+                  and on («cluster:», via«keep:, LABEL») ALERTS{alertname="EtcdServerGRPCErrorBudgetBurn",alertstate="pending"} offset 2m
+                )
               )
               # Once it is firing, those conditions no longer apply.
               or ALERTS{alertname="EtcdServerGRPCErrorBudgetBurn",alertstate="firing"}
@@ -903,6 +915,9 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsPending.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
+      - record: etcd_server:proposals_failing:ongoing
+        expr: |-
+          max by («cluster:», job, via, instance, pod, member«keep:, LABEL») (rate(etcd_server_proposals_failed_total«selector:{SELECTOR}»[2m])) > bool 0
       - alert: EtcdServerProposalsFailing
         expr: |-
           max by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
@@ -910,6 +925,14 @@ groups:
             and on («cluster:», job, instance«keep:, LABEL») last_over_time(etcd_server_has_leader«selector:{SELECTOR}»[3m]) == 1
             unless on («cluster:», job, instance«keep:, LABEL») changes(etcd_server_leader_changes_seen_total«selector:{SELECTOR}»[5m]) > 0
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
+          # The alert does not start for a single episode that is over before it would fire.
+          unless on («cluster:», via, instance, pod, member«keep:, LABEL») (
+            label_replace(label_join(
+              etcd_server:proposals_failing:ongoing == 0 and resets(etcd_server:proposals_failing:ongoing[1h]) == 1
+            , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
+            and on («cluster:», via, instance, pod, member«keep:, LABEL») ALERTS{alertname="EtcdServerProposalsFailing",alertstate="pending"} offset 5m
+            unless on («cluster:», via, instance, pod, member«keep:, LABEL») ALERTS{alertname="EtcdServerProposalsFailing",alertstate="firing"}
+          )
         for: 5m
         labels: {severity: warning, origin: native, kind: proposals_failing, type: proposal_queue}
         annotations:
