@@ -64,9 +64,10 @@ func (s lastState) next(v cluster.Verdict) lastState {
 }
 
 // isResponding reports whether any endpoint responded. That is unknown if a short deadline or a pause of this
-// process left them too little time.
+// process left them too little time. Survivors at their last addresses are no sign of recovery either.
 func isResponding(v *cluster.Verdict) cluster.Opt[bool] {
-	if !v.Up && v.QuorumUnknown == cluster.UnknownDeadlineTooShort {
+	onlyAtLastAddresses := cluster.IsFalse(v.HasQuorum) && len(v.ClusterIDs) == 0
+	if onlyAtLastAddresses || !v.Up && v.QuorumUnknown == cluster.UnknownDeadlineTooShort {
 		return cluster.Opt[bool]{}
 	}
 	return cluster.Known(v.Up)
@@ -143,14 +144,14 @@ func (t transition) memberEvents() []event {
 	return events
 }
 
-// downReason returns the failure reason of the member's first failed endpoint.
+// downReason returns the failure reason of the member's first failed endpoint. Without one, the leader cannot reach it.
 func (t transition) downReason(label string) cluster.Reason {
 	for _, f := range t.after.Failed {
 		if f.Member == label {
 			return f.Failure.Reason
 		}
 	}
-	return cluster.ReasonOther
+	return cluster.ReasonUnreachable
 }
 
 func (t transition) alarmEvents() []event {

@@ -16,11 +16,12 @@ groups:
           unless on (cluster, member) last_over_time(etcd_monitor_member_up[2m])
 
       # A reboot takes about three minutes. A member does not respond while it is being
-      # defragmented; its own metrics say that it is.
+      # defragmented; its own metrics say that it is. A member without an endpoint becomes unknown when it
+      # returns, so its last sample does not count.
       - alert: EtcdMemberDown
         expr: >-
           (
-            max by (cluster, member) (etcd_monitor_member_up or last_over_time(etcd_monitor_member_up[1m])) == 0
+            max by (cluster, member) (etcd_monitor_member_up or (last_over_time(etcd_monitor_member_up[1m]) unless etcd_monitor_member_configured == 0)) == 0
             unless on (cluster, member) max_over_time(etcd_monitor_member_defrag_inflight[2m]) == 1
           )
           or max by (cluster, member) (etcd_monitor:member_never_reached)

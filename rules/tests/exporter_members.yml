@@ -37,6 +37,16 @@ tests:
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 
+  - name: a member without an endpoint is not down once its state is unknown, but is after a lost scrape
+    interval: 15s
+    input_series:
+      - {series: 'etcd_monitor_member_up{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor"}', values: '_x4 0x9 stale'}
+      - {series: 'etcd_monitor_member_configured{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor"}', values: '0x40'}
+      - {series: 'etcd_monitor_member_up{cluster="prod",member="m3",instance="a:8080",job="etcd-monitor"}', values: '_x4 0x9 stale 0x25'}
+      - {series: 'etcd_monitor_member_configured{cluster="prod",member="m3",instance="a:8080",job="etcd-monitor"}', values: '0x13 stale 0x25'}
+    promql_expr_test:
+      - {eval_time: 4m, expr: 'count by (member) (ALERTS{alertname="EtcdMemberDown",alertstate="firing"})', exp_samples: [{value: 1, labels: '{member="m3"}'}]}
+
   - name: a member is not down during a long defragmentation, but is if it does not respond afterwards
     interval: 15s
     input_series:

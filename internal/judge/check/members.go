@@ -150,8 +150,8 @@ func addDown(s *detectorRun, m *cluster.Member) {
 		claim = StillLeads
 		briefs = slices.Insert(briefs, 0, "It is still leader, but we cannot reach its client port.")
 	case m.Unreached:
-		seen = " We have no working endpoint for it, and the leader receives nothing from it."
-		briefs = []string{"The leader receives nothing from it."}
+		seen = " The leader receives nothing from it. No endpoint reaches it, so it may be running but cut off."
+		briefs = []string{"The leader receives nothing from it. It may be cut off."}
 	case refused && peerPortOpen:
 		seen = " Nothing is listening at its client URL, although its peer port is open."
 		briefs = slices.Insert(briefs, 0, "Nothing is listening on the client port, but the peer port is open.")
@@ -170,7 +170,7 @@ func addDown(s *detectorRun, m *cluster.Member) {
 	f.Claim = claim
 	f.alertTexts = briefs
 	f.notRunning = claim == NothingListens
-	f.mayBeRunning = peerPortOpen || leads
+	f.mayBeRunning = peerPortOpen || leads || m.Unreached
 	if s.Verdict.Up { // If no member is up, the cluster-wide finding already shows these figures.
 		f.Figures = slices.Concat(describeFailures(failed), s.peerPortFigures(m))
 	}

@@ -140,7 +140,7 @@ func (a *api) statusOf(view *fleet.View, changes []cluster.Change) clusterStatus
 	s.FailureTolerance = nullable(g, "failure_tolerance", v.FailureTolerance, reasonVoterUnreachable)
 	s.MemberCount = nullable(g, "member_count", memberCount(v), reasonNoMemberList)
 	s.RaftTerm = nullable(g, "raft_term", v.Term, "no member has a confirmed term")
-	s.SplitBrain = nullable(g, "split_brain", splitBrain(v), "no member responded")
+	s.SplitBrain = nullable(g, "split_brain", splitBrain(v), "no member returned its status")
 	s.RevisionWentBack = nullable(g, "revision_went_back", view.Mark.WentBack(),
 		"no member with a quorum returned its revision, or a lower one is not confirmed yet")
 

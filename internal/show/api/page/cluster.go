@@ -411,7 +411,7 @@ func servingStatusOf(m *cluster.Member, v *cluster.Verdict) string {
 	}
 
 	switch {
-	case m.Status != nil && m.Confirmed.OK:
+	case cluster.IsTrue(m.Up) && m.Confirmed.OK:
 		return "responding, but cannot serve"
 	case m.Status != nil:
 		return "responding"
