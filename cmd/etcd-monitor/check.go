@@ -68,7 +68,8 @@ func (c *checkConfig) run(ctx context.Context, stdout, stderr io.Writer) error {
 		return err
 	}
 
-	for _, w := range slices.Concat(loaded.Warnings, routeWarnings, checkHistory(ctx, f)) {
+	routes := explainCustomRoutes(f, !config.HasChannels(f.Alerts()))
+	for _, w := range slices.Concat(loaded.Warnings, routeWarnings, routes.Warnings, checkHistory(ctx, f)) {
 		if w.Key != "" { // A warning without a key applies to the whole file.
 			w.Message = w.Key + ": " + w.Message
 		}

@@ -6,9 +6,11 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"time"
 
 	amrouting "github.com/etcd-monitor/etcd-monitor/internal/alerting/routing"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/promcheck"
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
@@ -20,6 +22,21 @@ func withCustomRoutes(c *config.File) (*config.File, []config.Warning, error) {
 		return nil, nil, err
 	}
 	return amrouting.LoadCustomRoutes(c, templates)
+}
+
+// explainCustomRoutes says what the custom routes do, if they have been read. A failure is only a warning, because
+// the routes can be rendered without it.
+func explainCustomRoutes(c *config.File, besideOwnRoutes bool) promcheck.CustomRoutesReport {
+	if config.CustomRoutesOf(c.Alerts()).Top == nil {
+		return promcheck.CustomRoutesReport{}
+	}
+
+	report, err := promcheck.ExplainCustomRoutes(c, besideOwnRoutes, time.Now())
+	if err != nil {
+		origin := config.Origin{Source: config.InFile, Name: c.CustomRoutesFile()}
+		return promcheck.CustomRoutesReport{Warnings: []config.Warning{{Origin: origin, Message: "cannot tell where these routes send the alerts: " + err.Error()}}}
+	}
+	return report
 }
 
 // loadWithRoutes is like loadAndWarn, for the commands that render the routes.

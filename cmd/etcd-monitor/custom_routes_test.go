@@ -40,10 +40,14 @@ func TestOnlyRenderNeedsCustomRoutes(t *testing.T) {
 
 func TestRenderSaysWhenCustomRoutesAreTheOnlyWayToAPerson(t *testing.T) {
 	const dba = "\nreceivers: [{name: dba, webhook_configs: [{url_file: /url}]}]"
-	dir := t.TempDir()
-	_, _, stderr := runCommand(t, "render", "all", "--out="+dir, routedSite(t, "routes: [{matchers: [severity = warning], receiver: dba}]"+dba))
+	site := routedSite(t, "routes: [{matchers: [severity = warning], receiver: dba}]"+dba)
+	_, _, stderr := runCommand(t, "render", "alertmanager", site)
 
 	contains(t, stderr, []string{"severity critical will only be written", "severity info"}, []string{"severity warning"})
+
+	dir := t.TempDir()
+	_, _, stderr = runCommand(t, "render", "all", "--out="+dir, site)
+	contains(t, stderr, []string{"routes.yml:1:10: this route matches"}, []string{"will only be written"})
 	contains(t, rendered{dir: dir}.read(t, "alertmanager/additions.yml"), []string{"receiver: etcd-dba"}, nil)
 }
 

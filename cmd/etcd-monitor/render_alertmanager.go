@@ -12,10 +12,10 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
-	amrouting "github.com/etcd-monitor/etcd-monitor/internal/alerting/routing"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/promcheck"
 	"github.com/etcd-monitor/etcd-monitor/internal/show/bundle"
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
@@ -56,7 +56,7 @@ func (r *renderAlertmanager) run(ctx context.Context, stdout, stderr io.Writer) 
 	if err != nil {
 		return err
 	}
-	d, err := alertmanagerConfig(stderr, c, exporter, secretsDir)
+	d, err := alertmanagerConfig(stderr, c, exporter, secretsDir, false)
 	if err != nil {
 		return err
 	}
@@ -101,8 +101,8 @@ func secretsPath(flagValue, out string) (string, error) {
 }
 
 // alertmanagerConfig generates the Alertmanager configuration, and says which alerts would page
-// unexpectedly, or notify nobody.
-func alertmanagerConfig(stderr io.Writer, c *config.File, exporter *url.URL, secretsDir string) (*rules.Delivery, error) {
+// unexpectedly, or notify nobody. besideOwnRoutes is true if an existing Alertmanager's routes replace the channels.
+func alertmanagerConfig(stderr io.Writer, c *config.File, exporter *url.URL, secretsDir string, besideOwnRoutes bool) (*rules.Delivery, error) {
 	d, err := rules.Alertmanager(c.Alerts(), rules.DeliveryOptions{ConsoleURL: exporter.String(), SecretsDir: secretsDir, Site: c.Prometheus()})
 	if errors.Is(err, rules.ErrSecrets) {
 		return nil, fmt.Errorf("%w; use --out=DIR", err)
@@ -113,6 +113,14 @@ func alertmanagerConfig(stderr io.Writer, c *config.File, exporter *url.URL, sec
 			"because they are named after their job: list that name too\n", c.Prometheus().Label())
 	}
 
+	routes := explainCustomRoutes(c, besideOwnRoutes)
+	for _, note := range routes.Notes {
+		fmt.Fprintf(stderr, "etcd-monitor: %s\n", note)
+	}
+	for _, warning := range routes.Warnings {
+		fmt.Fprintf(stderr, "%s%s\n", cli.WarningPrefix, warning)
+	}
+
 	fate := "will only be written to etcd-monitor's log"
 	if !c.Alerts().Console.Enabled {
 		fate = "will be discarded"
@@ -120,7 +128,7 @@ func alertmanagerConfig(stderr io.Writer, c *config.File, exporter *url.URL, sec
 	if c.CustomRoutesFile() != "" {
 		fate += ", unless one of your routes matches them"
 	}
-	for _, severity := range unroutedSeverities(c) {
+	for _, severity := range unroutedSeverities(c, routes) {
 		fmt.Fprintf(stderr, "%salerts of severity %s %s: enable Slack, e-mail or the webhook, or set alerts.routes.%[2]s\n", cli.WarningPrefix, severity, fate)
 	}
 	return d, err
@@ -141,7 +149,7 @@ func warnIfWebhookTokenMissing(stderr io.Writer, c *config.File, exporter *url.U
 
 // unroutedSeverities returns the severities that have no configured route and whose alerts therefore notify nobody.
 // It returns nil unless PagerDuty or custom routes are configured, which is a sign that the user expects notifications.
-func unroutedSeverities(c *config.File) []string {
+func unroutedSeverities(c *config.File, custom promcheck.CustomRoutesReport) []string {
 	alerts := c.Alerts()
 	if !alerts.Enabled("pagerduty") && c.CustomRoutesFile() == "" {
 		return nil
@@ -151,7 +159,7 @@ func unroutedSeverities(c *config.File) []string {
 	for _, severity := range config.Severities {
 		hasRoute := slices.ContainsFunc(c.Values(), func(v config.Value) bool { return v.Key == "alerts.routes."+severity })
 		onlyLogged := slices.Equal(alerts.Routes[severity], []string{"console"}) && config.UsesBundledReceiver(alerts, "console")
-		if (onlyLogged || alerts.CatchAll() == "") && !hasRoute && !amrouting.CustomRoutesDeliver(alerts, severity) {
+		if (onlyLogged || alerts.CatchAll() == "") && !hasRoute && !custom.Delivers(severity) {
 			unrouted = append(unrouted, severity)
 		}
 	}

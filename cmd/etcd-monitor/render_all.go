@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/alecthomas/kingpin/v2"
@@ -60,7 +61,7 @@ func (r *renderAll) run(ctx context.Context, stdout, stderr io.Writer) error {
 		fmt.Fprintf(stderr, "%sPrometheus and Alertmanager will look for etcd-monitor at %s: "+
 			"set api.external_url or --web.external-url if this address is wrong\n", cli.WarningPrefix, b.Exporter)
 	}
-	if b.HasChannels() {
+	if b.HasChannels() || slices.Contains(config.CustomRoutesOf(b.Config.Alerts()).Used, "console") {
 		warnIfWebhookTokenMissing(stderr, b.Config, b.Exporter)
 	}
 	_, err = fmt.Fprintf(stdout, "Wrote %s to %s\n\n%s", display.Count(len(files), "file"), b.Dir, instructions)
@@ -93,7 +94,7 @@ func (r *renderAll) bundle(ctx context.Context, stderr io.Writer) (b bundle.Bund
 	if b.Exporter, err = exporterURL(b.Config); err != nil {
 		return b, err
 	}
-	b.Delivery, err = alertmanagerConfig(stderr, b.Config, b.Exporter, secretsDir)
+	b.Delivery, err = alertmanagerConfig(stderr, b.Config, b.Exporter, secretsDir, !b.HasChannels())
 	return b, err
 }
 

@@ -46,6 +46,14 @@ func UsesBundledReceiver(a Alerts, channel string) bool {
 	return a.Enabled(channel) && !slices.Contains(a.customRoutes.Defined, channel)
 }
 
+// HasChannels reports whether a notification channel is configured. The bundled console does not count, because it
+// is on by default and notifies nobody.
+func HasChannels(a Alerts) bool {
+	return slices.ContainsFunc(Channels, func(channel string) bool {
+		return a.Enabled(channel) && (channel != "console" || !UsesBundledReceiver(a, channel))
+	})
+}
+
 // channelsAreKnown is false until the custom routes have been read, because their receivers can enable channels.
 func (d *document) channelsAreKnown() bool {
 	return !d.hasValue(customRoutesKey) || d.customRoutes.Top != nil

@@ -114,6 +114,9 @@ var pageThresholds = map[string]string{
 	"EtcdServerWALFsyncSlow":      nativeLimitsKey + "." + ThresholdWALFsyncCritical,
 }
 
+// PageThreshold returns the key that decides when the alert's warning becomes a page, or "" if there is none.
+func PageThreshold(a BundledAlert) string { return pageThresholds[a.Name] }
+
 func (a BundledAlert) howToPageEarlier() string {
 	const route = "route the warning to your pager, in " + customRoutesKey + " or ahead of the bundled route in your own Alertmanager"
 	if key := pageThresholds[a.Name]; key != "" {

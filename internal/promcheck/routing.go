@@ -40,6 +40,8 @@ type route struct {
 	Muted    []string       `yaml:"mute_time_intervals"`
 	Active   []string       `yaml:"active_time_intervals"`
 	Routes   []route
+
+	custom *customRoute // nil unless the route was read from alerts.custom_routes_file
 }
 
 type inhibition struct {
@@ -122,18 +124,28 @@ func (r routing) hasWatchdogRoute(tree route) bool {
 }
 
 // matchingRoutes returns the deepest routes that match an alert. Each has its own or its inherited receiver filled in.
-func (r route) matchingRoutes(alert labels, inherited string) (ends []route) {
-	if !matchAll(r.matchers(), alert) {
+func (r route) matchingRoutes(alert labels, inherited string) []route {
+	test := func(r route) (matches, isSure bool) { return matchAll(r.matchers(), alert), true }
+	if matches, _ := test(r); !matches {
 		return nil
 	}
+	return r.walk(inherited, test)
+}
 
+// walk returns the deepest routes below a matching one that pass the test. It is the only model of Route.Match in
+// Alertmanager's dispatch package. A route that is not sure to match does not hide the following ones.
+func (r route) walk(inherited string, test func(route) (matches, isSure bool)) (ends []route) {
 	r.Receiver = cmp.Or(r.Receiver, inherited)
 	for _, child := range r.Routes {
-		below := child.matchingRoutes(alert, r.Receiver)
-		if len(below) > 0 && !child.Continue {
-			return append(ends, below...)
+		matches, isSure := test(child)
+		if !matches {
+			continue
 		}
-		ends = append(ends, below...)
+
+		ends = append(ends, child.walk(r.Receiver, test)...)
+		if isSure && !child.Continue {
+			break
+		}
 	}
 	if ends == nil {
 		return []route{r}
@@ -173,6 +185,14 @@ type (
 
 func matchAll(all matchers, alert labels) bool {
 	return !slices.ContainsFunc(all, func(m *match.Matcher) bool { return !m.Matches(alert[m.Name]) })
+}
+
+// names returns the labels that the matchers read.
+func (m *matchers) names() (all []string) {
+	for _, one := range *m {
+		all = append(all, one.Name)
+	}
+	return unique(all)
 }
 
 // selectsByName reports whether the matchers select the alert specifically by its name.

@@ -25,14 +25,20 @@ const (
 	always
 )
 
-// coverage determines when the routes send notifications by testing every minute of the next year. If the
-// time intervals cannot be parsed, it returns the value `always` and the error.
+// coverage determines when the routes send notifications during the next year. If the time intervals cannot be
+// parsed, it returns the value `always` and the error.
 func (r routing) coverage(ends []route, now time.Time) (coverage, error) {
-	ends = filter(ends, r.notifies)
+	return r.openTimes(filter(ends, r.notifies), now)
+}
+
+func (r route) isAlwaysOpen() bool { return len(r.Muted)+len(r.Active) == 0 }
+
+// openTimes is like coverage, for routes whose receivers are known to notify.
+func (r routing) openTimes(ends []route, now time.Time) (coverage, error) {
 	switch {
 	case len(ends) == 0:
 		return never, nil
-	case slices.ContainsFunc(ends, func(end route) bool { return len(end.Muted)+len(end.Active) == 0 }):
+	case slices.ContainsFunc(ends, route.isAlwaysOpen):
 		return always, nil
 	}
 
@@ -50,7 +56,8 @@ func (r routing) coverage(ends []route, now time.Time) (coverage, error) {
 	}
 
 	first := slices.ContainsFunc(ends, open)
-	for until := at.Add(366 * day); at.Before(until); at = at.Add(time.Minute) {
+	step := resolution(intervals)
+	for until := at.Add(366 * day); at.Before(until); at = at.Add(step) {
 		if slices.ContainsFunc(ends, open) != first {
 			return sometimes, nil
 		}
@@ -59,6 +66,17 @@ func (r routing) coverage(ends []route, now time.Time) (coverage, error) {
 		return always, nil
 	}
 	return never, nil
+}
+
+// resolution returns a step that misses none of the intervals. Time zones differ by quarters of an hour.
+func resolution(intervals map[string][]timeinterval.TimeInterval) time.Duration {
+	isOdd := func(r timeinterval.TimeRange) bool { return r.StartMinute%15 != 0 || r.EndMinute%15 != 0 }
+	for _, named := range intervals {
+		if slices.ContainsFunc(named, func(i timeinterval.TimeInterval) bool { return slices.ContainsFunc(i.Times, isOdd) }) {
+			return time.Minute
+		}
+	}
+	return 15 * time.Minute
 }
 
 func (r routing) intervalsOf(ends []route) (map[string][]timeinterval.TimeInterval, error) {

@@ -43,7 +43,7 @@ func (c *routesChecker) checkOwnReceivers(ctx context.Context) {
 		switch {
 		case name == "nobody" || name == "watchdog":
 			c.addProblem(receiver, path, "the receiver %s cannot be replaced, because the helper alerts depend on it: choose another name", name)
-		case slices.Contains(config.Channels, name) && !HasIntegration(receiver):
+		case slices.Contains(config.Channels, name) && !hasIntegration(receiver):
 			c.suspects.addProblem(receiver, path, "replaces the channel %s, but has no integration, so the pages and warnings for it reach nobody", name)
 		case name == "webhook" && c.alerts.WatchdogFile == "" && yamlnode.Get(receiver, "webhook_configs") == nil:
 			c.suspects.addProblem(receiver, path, "also gets EtcdMonitorWatchdog every five minutes: set alerts.watchdog_url_file, or replace another channel")
@@ -58,8 +58,8 @@ func (c *routesChecker) checkOwnReceivers(ctx context.Context) {
 	}
 }
 
-// HasIntegration reports whether a receiver sends its alerts anywhere.
-func HasIntegration(receiver *yaml.Node) (has bool) {
+// hasIntegration reports whether a receiver sends its alerts anywhere.
+func hasIntegration(receiver *yaml.Node) (has bool) {
 	yamlnode.Each(receiver, "", func(key, value *yaml.Node, _ string) {
 		has = has || strings.HasSuffix(key.Value, "_configs") && len(value.Content) > 0
 	})

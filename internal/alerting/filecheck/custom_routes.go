@@ -20,6 +20,10 @@ import (
 // customSections maps the keys of a file of custom routes to their place in Alertmanager's configuration.
 var customSections = map[string]string{"routes": "route.routes", "receivers": "receivers", "time_intervals": "time_intervals"}
 
+// maxRouteValues limits the routes after their aliases are expanded. It is lower than the limit for a file, because
+// the routes are rendered up to nine times. It allows about 10,000 routes.
+const maxRouteValues = 100_000
+
 // CustomRoutes reads and checks the file in alerts.custom_routes_file. Its receivers may use the given template
 // files. It reads no secret, because those are on Alertmanager's host. The returned error is a config.Problems.
 func CustomRoutes(file string, a config.Alerts, templates map[string][]byte) (config.CustomRoutes, config.Problems, error) {
@@ -35,6 +39,15 @@ func CustomRoutes(file string, a config.Alerts, templates map[string][]byte) (co
 		return config.CustomRoutes{}, nil, c.err()
 	}
 	c.Top = yamlnode.Expand(top)
+
+	if routes := yamlnode.Get(c.Top, "routes"); routes != nil {
+		values := 0
+		yamlnode.Descend(routes, func(*yaml.Node) { values++ })
+		if values > maxRouteValues {
+			c.addProblem(routes, "routes", "too many routes: with aliases expanded, they have %d values, and the limit is %d", values, maxRouteValues)
+			return config.CustomRoutes{}, nil, c.err()
+		}
+	}
 
 	if err := c.runWithTimeout(c.check); err != nil {
 		return config.CustomRoutes{}, nil, err

@@ -54,7 +54,13 @@ func (d *Delivery) Additions(templates string) ([]byte, error) {
 		prefixName(receiver, "name")
 	}
 
-	additions := yamlnode.Mapping("route", yamlnode.Mapping("routes", yamlnode.Sequence(route)), "receivers", yamlnode.Get(top, "receivers"),
+	return d.withTemplates(top, yamlnode.Sequence(route), yamlnode.Get(top, "receivers"), templates)
+}
+
+// withTemplates returns additions that consist of the given entries, the templates, and the inhibition rules and
+// time intervals in top.
+func (d *Delivery) withTemplates(top, routes, receivers *yaml.Node, templates string) ([]byte, error) {
+	additions := yamlnode.Mapping("route", yamlnode.Mapping("routes", routes), "receivers", receivers,
 		"inhibit_rules", yamlnode.Get(top, "inhibit_rules"), "templates", yamlnode.List(templates))
 	if intervals := yamlnode.Get(top, "time_intervals"); intervals != nil {
 		for _, interval := range intervals.Content {
@@ -109,10 +115,14 @@ func (d *Delivery) Mutes() ([]byte, error) {
 	}
 
 	routes, receivers := watchdogEntries(top)
-	helpers := matchersNode(append(slices.Clone(bundledAlertMatchers), `severity = "none"`)...)
-	routes = append(routes, yamlnode.Mapping("matchers", helpers, "receiver", namePrefix+"nobody"))
+	routes = append(routes, discardHelpers())
 	receivers = append(receivers, yamlnode.Mapping("name", namePrefix+"nobody"))
 	return d.withInhibitions(top, routes, receivers)
+}
+
+func discardHelpers() *yaml.Node {
+	helpers := matchersNode(append(slices.Clone(bundledAlertMatchers), `severity = "none"`)...)
+	return yamlnode.Mapping("matchers", helpers, "receiver", namePrefix+"nobody")
 }
 
 // Inhibitions returns only the inhibition rules, and the entries for the dead man's switch if one is configured.

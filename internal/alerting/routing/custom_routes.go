@@ -31,7 +31,7 @@ func LoadCustomRoutes(c *config.File, templates map[string][]byte) (*config.File
 	for _, doubt := range doubts {
 		warnings = append(warnings, config.Warning(doubt))
 	}
-	return c, append(warnings, lostPageWarnings(c)...), nil
+	return c, warnings, nil
 }
 
 // customList returns a copy of one of the lists in the file of custom routes.
@@ -86,6 +86,16 @@ func (r *renderer) leaves(channels []string) []*yaml.Node {
 	return append(customList(r.alerts, "routes"), channelRoutes(channels)...)
 }
 
+// Leaves returns the routes that the alerts of a severity try, in a cluster that pages or in one that does not.
+// Those from the file have their position in it.
+func Leaves(a config.Alerts, severity string, noPaging bool) []*yaml.Node {
+	r := renderer{alerts: a}
+	if noPaging {
+		return r.noPagingLeaves(severity)
+	}
+	return r.leaves(config.ChannelsFor(a, severity))
+}
+
 // withoutPagerDuty returns the routes for the clusters that do not page. Their alerts skip a route to PagerDuty,
 // but not its children with other receivers. It modifies the routes that it is given.
 func withoutPagerDuty(routes []*yaml.Node, inherited string) (kept []*yaml.Node) {
@@ -115,10 +125,7 @@ var inheritedKeys = []string{"group_by", "group_wait", "group_interval", "repeat
 // adopt lets a route take its parent's place. If only the parent continues, the alert also tries the route's
 // siblings, because a second message is better than none.
 func adopt(route, parent *yaml.Node) *yaml.Node {
-	var conditions []string
-	for _, matcher := range slices.Concat(matchersOf(parent), matchersOf(route)) {
-		conditions = append(conditions, matcher.String())
-	}
+	conditions := slices.Concat(conditionsOf(parent), conditionsOf(route))
 	yamlnode.Drop(route, "match", "match_re")
 	yamlnode.Set(route, "matchers", matchersNode(conditions...))
 

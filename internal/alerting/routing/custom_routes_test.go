@@ -279,34 +279,9 @@ func TestChecksOfChannelsWaitForCustomRoutes(t *testing.T) {
 func TestWarningsAboutCustomRoutes(t *testing.T) {
 	const (
 		dba     = "\nreceivers: [{name: dba, " + hook + "}]"
-		lost    = "this route can keep a page"
 		staging = "\n  no_paging: [staging]"
 	)
 	for _, c := range []struct{ alerts, routes, want string }{
-		{routes: "routes:\n- {matchers: [owner = dba], receiver: nobody}", want: "routes.yml:2:3: " + lost},
-		{routes: "routes:\n- {matchers: ['owner =~ db.+'], receiver: mute}\nreceivers: [{name: mute}]", want: "routes.yml:2:3: " + lost},
-		{routes: "routes:\n- {matchers: [alertname = EtcdWALFsyncSlow], receiver: slack, active_time_intervals: [office]}" + office, want: lost},
-		{routes: "routes:\n- receiver: slack\n  routes:\n  - mute_time_intervals: [office]" + office, want: "routes.yml:4:5: " + lost},
-		{routes: "routes:\n- {matchers: [a = b], receiver: slack, continue: true}\n- {receiver: nobody}", want: "routes.yml:3:3: " + lost},
-		{
-			alerts: "\nprometheus: {custom_rules: {EtcdMemberDown: {severity: critical}}}",
-			routes: "routes: [{matchers: [alertname = EtcdMemberDown], receiver: nobody}]", want: lost + " such as EtcdMemberDown",
-		},
-		{alerts: staging, routes: "routes:\n- receiver: nobody\n  routes: [{matchers: [severity = critical], receiver: pagerduty}]", want: lost},
-		{routes: "routes:\n- {matchers: [a != b], receiver: slack}\n- {receiver: nobody}", want: "routes.yml:3:3: " + lost},
-		{
-			alerts: "\n  routes: {critical: [console]}",
-			routes: "routes: [{receiver: pagerduty, active_time_intervals: [office], continue: true}]" + office, want: lost,
-		},
-
-		{routes: "routes: [{receiver: nobody, routes: [{matchers: [severity = critical], receiver: pagerduty}]}]"},
-		{routes: "routes: [{matchers: [alertname = EtcdMemberDown], receiver: nobody}]"},
-		{routes: "routes: [{matchers: [alertname = EtcdWALFsyncSlow, severity = warning], receiver: nobody}]"},
-		{routes: "routes: [{matchers: [severity != critical], receiver: slack, routes: [{receiver: nobody}]}]"},
-		{routes: "routes: [{receiver: slack, active_time_intervals: [office], continue: yes}]" + office},
-		{routes: "routes: [{matchers: ['a =~ b.'], receiver: slack, continue: true}, {matchers: ['a =~ b.'], receiver: nobody}]"},
-		{routes: "routes:\n- {receiver: slack, active_time_intervals: [office], continue: true}\n- {receiver: pagerduty, mute_time_intervals: [office]}" + office},
-
 		{alerts: staging, routes: "routes: [{receiver: dba}]" + dba, want: `alerts.no_paging: does not cover these receivers of alerts.custom_routes_file: "dba"`},
 		{alerts: staging + "\n  routes: {critical: [slack]}", routes: "routes: [{receiver: pagerduty}]"},
 		{alerts: staging + "\n  routes: {critical: [slack]}", routes: "routes: []", want: "alerts.no_paging: has no effect"},

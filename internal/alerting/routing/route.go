@@ -15,22 +15,24 @@ func continues(route *yaml.Node) bool {
 	return value
 }
 
-// matchersOf returns the conditions of a route, including those in the deprecated keys match and match_re. Package
+// conditionsOf returns the conditions of a route, including those in the deprecated keys match and match_re. Package
 // filecheck has refused any that cannot be parsed.
-func matchersOf(route *yaml.Node) (all []*labels.Matcher) {
+func conditionsOf(route *yaml.Node) (all []string) {
 	for _, n := range yamlnode.Items(yamlnode.Get(route, "matchers")) {
 		// By default, Alertmanager takes the classic parser's result if the two parsers disagree (matcher/compat).
 		matchers, err := labels.ParseMatchers(n.Value)
 		if err != nil {
 			matchers, _ = parse.Matchers(n.Value)
 		}
-		all = append(all, matchers...)
+		for _, matcher := range matchers {
+			all = append(all, matcher.String())
+		}
 	}
 
 	addPairs := func(key string, kind labels.MatchType) {
 		yamlnode.Each(yamlnode.Get(route, key), "", func(name, value *yaml.Node, _ string) {
 			if matcher, err := labels.NewMatcher(kind, name.Value, value.Value); err == nil {
-				all = append(all, matcher)
+				all = append(all, matcher.String())
 			}
 		})
 	}

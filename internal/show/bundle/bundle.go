@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"github.com/etcd-monitor/etcd-monitor/dashboards"
+	"github.com/etcd-monitor/etcd-monitor/internal/alerting/routing"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/rules"
@@ -73,18 +74,20 @@ func (b Bundle) ruleFiles() ([]File, error) {
 	return files, nil
 }
 
-// HasChannels reports whether a notification channel or a route for alerts is configured. The console does not count,
-// because it is on by default and notifies nobody.
-func (b Bundle) HasChannels() bool {
-	a := b.Config.Alerts()
-	return a.Email.Enabled || a.Slack.Enabled || a.PagerDuty.Enabled || a.Webhook.Enabled || b.Config.CustomRoutesFile() != ""
-}
+// HasChannels reports whether a notification channel is configured, so that the additions take all bundled alerts.
+func (b Bundle) HasChannels() bool { return config.HasChannels(b.Config.Alerts()) }
+
+// HasCustomRoutes reports whether alerts.custom_routes_file has a route.
+func (b Bundle) HasCustomRoutes() bool { return len(config.CustomRoutesOf(b.Config.Alerts()).Used) > 0 }
 
 func (b Bundle) alertmanagerAdditions() ([]byte, error) {
-	if b.HasChannels() {
-		return b.Delivery.Additions(b.Path(AlertmanagerDir + "/templates/*.tmpl"))
-	}
-	if b.Rules.NoHelpers {
+	templates := b.Path(AlertmanagerDir + "/templates/*.tmpl")
+	switch {
+	case b.HasChannels():
+		return b.Delivery.Additions(templates)
+	case b.HasCustomRoutes():
+		return routing.CustomAdditions(b.Delivery, b.Config.Alerts(), templates, !b.Rules.NoHelpers)
+	case b.Rules.NoHelpers:
 		return b.Delivery.Inhibitions()
 	}
 	return b.Delivery.Mutes()
