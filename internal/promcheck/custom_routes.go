@@ -39,7 +39,7 @@ type customRoute struct {
 	receiver   string
 	conditions matchers // its own and those of its parents
 	// matched has the alerts that reach it with the labels that we know, and possible those that could with others.
-	matched, possible map[*rule]bool
+	matched, possible map[string]bool
 	receivers         map[string][]string // the distinct lists of receivers of the matched alerts
 	unknown           map[string]bool     // the labels in conditions that cannot be known
 	problems          map[string]string   // messages by subject, so that clusters do not repeat them
@@ -50,6 +50,7 @@ type routeTrial struct {
 	routing
 
 	alerts      siteAlerts
+	routed      []string // the labels that the custom routes read
 	sent        []possibleAlert
 	custom      []*customRoute
 	byOrigin    map[config.Origin]*customRoute
@@ -120,6 +121,8 @@ func newRouteTrial(c *config.File, now time.Time) (*routeTrial, error) {
 	for _, r := range t.custom {
 		read = append(read, r.conditions...)
 	}
+	t.routed = read.names()
+
 	for _, i := range t.Inhibitions {
 		read = slices.Concat(read, i.sources(), i.targets())
 	}
@@ -147,7 +150,7 @@ func (t *routeTrial) link(routes []route, nodes []*yaml.Node, parent *customRout
 		if t.byOrigin[origin] == nil {
 			t.byOrigin[origin] = &customRoute{
 				origin: origin, receiver: cmp.Or(routes[i].Receiver, parent.receiver), conditions: slices.Concat(parent.conditions, routes[i].matchers()),
-				matched: map[*rule]bool{}, possible: map[*rule]bool{},
+				matched: map[string]bool{}, possible: map[string]bool{},
 				receivers: map[string][]string{}, unknown: map[string]bool{}, problems: map[string]string{},
 			}
 			t.custom = append(t.custom, t.byOrigin[origin])
@@ -172,11 +175,22 @@ func (t *routeTrial) send(alerts []possibleAlert, trees map[cluster.Severity]rou
 		}
 	}
 
+	// Of the pages that can end at the same routes, one stands for all, unless a wildcard sets them apart.
+	judged := map[string]bool{}
 	for _, a := range alerts {
-		if a.severity() == cluster.Critical {
-			t.judgePage(a, trees[cluster.Critical], filter(ends[a.rule], route.isCustom))
-		} else {
+		if a.severity() != cluster.Critical {
 			t.judgePagedWarning(a, alerts, ends)
+			continue
+		}
+
+		suspects := filter(ends[a.rule], route.isCustom)
+		key := fmt.Append(nil, filter(a.wildcardLabels, func(name string) bool { return slices.Contains(t.routed, name) }))
+		for _, end := range suspects {
+			key = fmt.Appendf(key, "%p", end.custom)
+		}
+		if !judged[string(key)] {
+			judged[string(key)] = true
+			t.judgePage(a, trees[cluster.Critical], suspects)
 		}
 	}
 }
@@ -200,7 +214,7 @@ func (t *routeTrial) sendAsKnown(a possibleAlert, tree route) {
 
 	key := fmt.Sprint(names)
 	for _, r := range passed {
-		r.matched[a.rule], r.receivers[key] = true, names
+		r.matched[a.rule.title()], r.receivers[key] = true, names
 	}
 	if !t.alwaysNotify(ends) {
 		t.undelivered[string(a.severity())] = true
@@ -216,7 +230,7 @@ func sendAsPossible(a possibleAlert, tree route) []route {
 		}
 
 		if r.isCustom() {
-			r.custom.possible[a.rule] = true
+			r.custom.possible[a.rule.title()] = true
 			for _, m := range r.custom.conditions {
 				if slices.Contains(a.wildcardLabels, m.Name) {
 					r.custom.unknown[m.Name] = true

@@ -75,6 +75,9 @@ func parseRouting(text string) (routing, error) {
 }
 
 func (r route) matchers() matchers {
+	if len(r.Match)+len(r.MatchRE) == 0 { // The walks spend most of their time here.
+		return r.Matchers
+	}
 	return slices.Concat(r.Matchers, matchers(r.Match), matchers(r.MatchRE))
 }
 
