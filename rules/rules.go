@@ -79,11 +79,17 @@ func (m Manifest) Render(name string, o Options) ([]byte, error) {
 // CheckRules checks a rule file, or the PrometheusRule objects in a manifest file, for problems that promtool
 // does not find. metric reports whether a given etcd_monitor_* metric exists.
 func CheckRules(file string, metric func(name string) bool) error {
+	_, err := CheckRulesWithWarnings(file, metric)
+	return err
+}
+
+// CheckRulesWithWarnings is like [CheckRules], but also returns warnings about templates that may not expand.
+func CheckRulesWithWarnings(file string, metric func(name string) bool) (warnings []error, _ error) {
 	recorded := map[string]bool{}
 	for _, set := range append([]string{rulefile.DataVolume}, Names...) {
 		text, err := files.ReadFile(FileName(set))
 		if err != nil {
-			return err
+			return nil, err
 		}
 		for line := range strings.Lines(string(text)) {
 			if name, ok := strings.CutPrefix(strings.TrimSpace(line), "- record: "); ok {

@@ -21,7 +21,13 @@ import (
 func addCheckRules(check *kingpin.CmdClause) command {
 	cmd := check.Command("rules", "Check Prometheus rule files or PrometheusRule objects for unknown etcd-monitor metrics, "+
 		"unknown severities, missing annotations and invalid templates. To check the expressions, also run promtool check rules.")
-	return fileCheckCommand(cmd, func(file string, _ io.Writer) error { return rules.CheckRules(file, isMetric) })
+	return fileCheckCommand(cmd, func(file string, stdout io.Writer) error {
+		warnings, err := rules.CheckRulesWithWarnings(file, isMetric)
+		for _, warning := range warnings {
+			fmt.Fprintf(stdout, "WARNING: %v\n", warning)
+		}
+		return err
+	})
 }
 
 func addCheckAlertmanager(check *kingpin.CmdClause) command {

@@ -66,7 +66,7 @@ func DemotesSibling(a Alerts) bool {
 	return slices.ContainsFunc(a.customRules, func(r CustomRule) bool { return r.Alert.HasSibling && r.ChangesSeverity() })
 }
 
-// CheckRuleTemplates returns an error if Prometheus could not expand a label or annotation of the custom rules.
+// CheckRuleTemplates returns an error if no supported evaluator could expand a label or annotation of the custom rules.
 // [Load] only warns about those.
 func (f *File) CheckRuleTemplates() error {
 	broken := slices.DeleteFunc(f.Unusable(), func(p Problem) bool { return !strings.HasPrefix(p.Key, customRulesKey+".") })
@@ -106,7 +106,7 @@ func checkCustomSeverity(v any) error {
 
 func refuseExpression(any) error {
 	return errors.New("cannot replace the expression, because other rules depend on it: " +
-		"change a threshold, or turn the alert off and add a rule of your own")
+		"change its threshold, if it has one, or turn the alert off and add a rule of your own")
 }
 
 // readCustomRules reads the entries of prometheus.custom_rules.
@@ -177,7 +177,11 @@ func (d *document) readTemplates(n *yaml.Node, path string) map[string]string {
 		}
 
 		d.settings[full] = setting{value: all[name], origin: at}
-		if err := promql.CheckTemplate(all[name]); err != nil {
+		doubt, err := promql.CheckTemplate(all[name])
+		if doubt != "" {
+			d.warn(d.origin(pair[1]), full, "check this template: %s", doubt)
+		}
+		if err != nil {
 			// Helm cannot check templates, and the exporter does not use them, so this must not stop the exporter.
 			d.warnUnusable(d.origin(pair[1]), full, "is not a valid template: %s", err)
 		}

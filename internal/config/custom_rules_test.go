@@ -149,6 +149,27 @@ func TestBrokenRuleTemplateDoesNotPreventLoading(t *testing.T) {
 	}
 }
 
+func TestDoubtfulRuleTemplateIsOnlyAWarning(t *testing.T) {
+	for _, text := range []string{`{{ .Expr }}`, `{{ $activeAt }}`, `{{ template "mine" . }}`} {
+		f, warnings, err := loadCustomRules("EtcdMemberDown: {annotations: {a: '" + text + "'}}")
+		if err != nil || !strings.Contains(joined(warnings), "check this template") {
+			t.Fatalf("%s: warnings %v, error %v", text, warnings, err)
+		}
+		if problems := f.Unusable(); len(problems) > 0 {
+			t.Errorf("%s: %v", text, problems)
+		}
+	}
+}
+
+func TestUnquotedSelectorGetsAHint(t *testing.T) {
+	for _, text := range []string{`etcd: {data_volume: {job="node", mountpoint="/"}}`, `prometheus: {etcd_selector: {job="etcd"}}`} {
+		_, _, err := newDocument("monitor.yml").load([]byte(text), true, Overrides{})
+		if err == nil || !strings.Contains(err.Error(), "in single quotes") {
+			t.Errorf("%s: %v", text, err)
+		}
+	}
+}
+
 func TestCustomRulesWarnAboutVolumeAlertWithoutVolume(t *testing.T) {
 	_, warnings, err := loadCustomRules("EtcdDataVolumeNoRoomToDefragment: {for: 1h}")
 	if got := joined(warnings); err != nil || !strings.Contains(got, ":4:") || !strings.Contains(got, "no cluster has the key data_volume") {

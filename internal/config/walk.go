@@ -159,6 +159,10 @@ func (d *document) readSectionList(n *yaml.Node, s *node, path string, pos Origi
 
 // readLeaf parses and validates the value of key k, and stores it in d.settings.
 func (d *document) readLeaf(n *yaml.Node, k *key, path string, pos Origin) {
+	if k.kind == kindText && n.Kind == yaml.MappingNode && n.Style == yaml.FlowStyle {
+		d.fail(pos, path, "expected a string, got a mapping: put a value that begins with { in single quotes")
+		return
+	}
 	if !hasKind(n, k.kind.nodeKind) || n.Kind == yaml.ScalarNode && !slices.Contains(k.kind.tags, n.Tag) {
 		d.fail(pos, path, "expected %s, got %s", k.kind.expected, describeNode(n, k.kind.secret))
 		return

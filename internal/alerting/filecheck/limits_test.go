@@ -9,7 +9,10 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/alerting/filecheck"
 )
 
-func checkRules(file string) error { return filecheck.Rules(file, func(string) bool { return true }) }
+func checkRules(file string) error {
+	_, err := filecheck.Rules(file, func(string) bool { return true })
+	return err
+}
 
 // expect checks a text as a file. The error must name the file and contain want; "" means no error.
 func expect(t *testing.T, check func(file string) error, text, want string) {

@@ -57,7 +57,11 @@ func (c *ruleChecker) checkTemplate(n *yaml.Node, path string) bool {
 		return false
 	}
 
-	if err := promql.CheckTemplate(n.Value); err != nil {
+	doubt, err := promql.CheckTemplate(n.Value)
+	if doubt != "" {
+		c.doubts.addProblem(n, path, "%s", doubt)
+	}
+	if err != nil {
 		c.addProblem(n, path, "%s", err)
 		return false
 	}

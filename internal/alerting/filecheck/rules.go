@@ -17,11 +17,18 @@ import (
 //
 // The file is either a rule file or a set of Kubernetes manifests, of which only the PrometheusRule
 // objects are checked. metric reports whether a given etcd_monitor_* metric, or a series of the
-// bundled rules, exists. The returned error is a config.Problems.
-func Rules(file string, metric func(name string) bool) error {
-	c := &ruleChecker{checker: checker{file: file}, metricExists: metric, recorded: map[string]bool{}}
+// bundled rules, exists. The returned error is a config.Problems. A file without problems may have warnings.
+func Rules(file string, metric func(name string) bool) (warnings []error, _ error) {
+	c := &ruleChecker{checker: checker{file: file}, doubts: checker{file: file}, metricExists: metric, recorded: map[string]bool{}}
 	docs := c.parseDocuments()
-	return c.runWithTimeout(func(ctx context.Context) { c.check(ctx, docs) })
+	if err := c.runWithTimeout(func(ctx context.Context) { c.check(ctx, docs) }); err != nil {
+		return nil, err
+	}
+
+	for _, doubt := range c.doubts.problems {
+		warnings = append(warnings, doubt)
+	}
+	return warnings, nil
 }
 
 func (c *ruleChecker) check(ctx context.Context, docs []*yaml.Node) {
@@ -113,6 +120,7 @@ func (c *ruleChecker) checkKind(n *yaml.Node, path string, kind yaml.Kind, what 
 
 type ruleChecker struct {
 	checker
+	doubts       checker // receives the warnings
 	metricExists func(string) bool
 	sets         []ruleSet
 	recorded     map[string]bool // names recorded by rules in this file

@@ -19,8 +19,8 @@ func TestCheckRules(t *testing.T) {
 		repo + "rules/etcd-monitor.rules.yml", repo + "rules/etcd-native.rules.yml", repo + "rules/etcd-apiserver.rules.yml",
 		repo + "deploy/kubernetes/prometheusrule.yaml", repo + "deploy/kubernetes/prometheusrule-native.yaml",
 	} {
-		if err := filecheck.Rules(file, metric); err != nil {
-			t.Errorf("%s: %v", file, err)
+		if warnings, err := filecheck.Rules(file, metric); err != nil || len(warnings) > 0 {
+			t.Errorf("%s: error %v, warnings %v", file, err, warnings)
 		}
 	}
 	const good = `groups:
@@ -39,16 +39,22 @@ func TestCheckRules(t *testing.T) {
 `
 	file := filepath.Join(t.TempDir(), "mine.yml")
 	writeFile(t, file, good)
-	if err := filecheck.Rules(file, metric); err != nil {
+	if _, err := filecheck.Rules(file, metric); err != nil {
 		t.Fatalf("good rules: %v", err)
 	}
 	writeFile(t, file, strings.Replace(good, "mine:up == 0", `mine:up{job="etcd_monitor"} == 0`, 1))
-	if err := filecheck.Rules(file, metric); err != nil {
+	if _, err := filecheck.Rules(file, metric); err != nil {
 		t.Errorf("a label value like a metric: %v", err)
 	}
 	writeFile(t, file, strings.NewReplacer("origin: exporter, ", "", "          runbook_url: https://example.com/mine\n", "").Replace(good))
-	if err := filecheck.Rules(file, metric); err != nil {
+	if _, err := filecheck.Rules(file, metric); err != nil {
 		t.Errorf("a custom alert without a runbook: %v", err)
+	}
+	for _, text := range []string{"{{ $expr }}", "{{ if $labels.a }}{{ .CommonLabels.a }}{{ end }}"} {
+		writeFile(t, file, strings.Replace(good, "{{ $value | humanize }}", text, 1))
+		if warnings, err := filecheck.Rules(file, metric); len(warnings) != 1 || err != nil {
+			t.Errorf("%s: warnings %v, error %v, want one warning", text, warnings, err)
+		}
 	}
 	for _, c := range []struct{ old, new, want string }{
 		{"etcd_monitor_cluster_up", "etcd_monitor_cluster_upp", "5:15: groups[0].rules[0].expr: there is no metric etcd_monitor_cluster_upp"},
@@ -62,7 +68,7 @@ func TestCheckRules(t *testing.T) {
 		{"| humanize }}", "| humanise }}", `function "humanise" not defined`},
 		{"{{ $value | humanize }}", "{{ $valeu }}", `undefined variable "$valeu"`},
 		{"{{ end }}", "", "unexpected EOF"},
-		{"{{ $value | humanize }}", "{{ if $labels.a }}{{ .CommonLabels.a }}{{ end }}", "can't evaluate field CommonLabels"},
+		{"{{ $value | humanize }}", "{{ .CommonLabels.a }}", "can't evaluate field CommonLabels"},
 		{"runbook_url: https://example.com/mine", "runbook: https://example.com/mine", "runbook_url: is missing"},
 		{"https://example.com/mine", "runbooks/mine.md", "is not a URL"},
 		{"expr: max by (cluster) (etcd_monitor_cluster_up)", "expr: ''", "expr: is missing"},
@@ -77,7 +83,7 @@ func TestCheckRules(t *testing.T) {
 			t.Fatalf("there is no %q", c.old)
 		}
 		writeFile(t, file, strings.Replace(good, c.old, c.new, 1))
-		if err := filecheck.Rules(file, metric); err == nil || !strings.Contains(err.Error(), c.want) {
+		if _, err := filecheck.Rules(file, metric); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%q for %q: %v\nwant %s", c.new, c.old, err, c.want)
 		}
 	}
@@ -117,7 +123,7 @@ func TestCheckRulesInManifests(t *testing.T) {
 		{"two rule files", plain + "---\n" + plain, "3:1: Prometheus reads only the first document"},
 	} {
 		writeFile(t, file, c.text)
-		err := filecheck.Rules(file, func(name string) bool { return name == "etcd_monitor_cluster_up" })
+		_, err := filecheck.Rules(file, func(name string) bool { return name == "etcd_monitor_cluster_up" })
 		if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%s: %v\nwant %s", c.name, err, c.want)
 		}
@@ -125,7 +131,10 @@ func TestCheckRulesInManifests(t *testing.T) {
 }
 
 func TestCheckRulesTakesOnlyMetricNamesForMetrics(t *testing.T) {
-	check := func(file string) error { return filecheck.Rules(file, func(string) bool { return false }) }
+	check := func(file string) error {
+		_, err := filecheck.Rules(file, func(string) bool { return false })
+		return err
+	}
 	for expr, want := range map[string]string{
 		`ALERTS{etcd_monitor_release="a}"}`:                                  "",
 		"sum by (etcd_monitor_release) (up)":                                 "",

@@ -3,16 +3,21 @@ package promql
 import (
 	"errors"
 	"fmt"
-	"reflect"
 	"strings"
 	"text/template"
-	"text/template/parse"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 )
 
 // TemplateVariables declares the variables that Prometheus predefines for the labels and annotations of an alert,
-// in its rules/alerting.go.
+// in its rules/alerting.go. Thanos and Mimir use the same code.
 const TemplateVariables = "{{ $labels := .Labels }}{{ $externalLabels := .ExternalLabels }}" +
 	"{{ $externalURL := .ExternalURL }}{{ $value := .Value }}"
+
+// vmalertVariables declares those that vmalert adds, in its notifier/alert.go.
+const vmalertVariables = "{{ $type := .Type }}{{ $expr := .Expr }}{{ $interval := .Interval }}{{ $alertID := .AlertID }}" +
+	"{{ $groupID := .GroupID }}{{ $activeAt := .ActiveAt }}{{ $for := .For }}{{ $isPartial := .IsPartial }}"
 
 // alert is the data of such a template. It follows AlertTemplateData in Prometheus's template/template.go.
 type alert struct {
@@ -21,100 +26,90 @@ type alert struct {
 	Value                  any
 }
 
-// CheckTemplate returns an error if Prometheus cannot expand text as a label or annotation of an alert whose value
-// is a number. It runs every branch, because the one that fails may be taken only during an outage. It does not
-// find errors that depend on the alert or on the results of queries.
-func CheckTemplate(text string) error {
-	parsed, err := template.New("").Funcs(standIns()).Parse(TemplateVariables + text)
-	if err != nil {
-		return errors.New(strings.Replace(err.Error(), "template: :", "line ", 1))
-	}
+// vmalertAlert adds the fields of vmalert's AlertTplData.
+type vmalertAlert struct {
+	alert
 
-	trial := template.New("").Option("missingkey=zero").Funcs(standIns()).Funcs(template.FuncMap{"_filled": filled, "_empty": empty})
-	for _, t := range parsed.Templates() {
-		var source strings.Builder
-		writeEveryBranch(&source, t.Root)
-		if _, err := trial.New(t.Name()).Parse(source.String()); err != nil {
-			return err
-		}
-	}
-
-	data := alert{Labels: unknownLabels(), ExternalLabels: unknownLabels(), ExternalURL: unknown, Value: 1.0}
-	err = trial.ExecuteTemplate(new(stepCounter), "", data)
-	if err == nil || errors.Is(err, errCannotTell) {
-		return nil
-	}
-	return explainExpansion(err)
+	Type, Expr       string
+	Interval, For    time.Duration
+	AlertID, GroupID uint64
+	ActiveAt         time.Time
+	IsPartial        bool
 }
 
-// explainExpansion removes the position from an error, because it refers to the rewritten template.
-func explainExpansion(err error) error {
-	_, message, found := strings.Cut(err.Error(), `" at <`)
-	if !found {
+// CheckTemplate expands text as a label or annotation of a sample alert. It returns an error if neither Prometheus
+// nor vmalert can expand it for any alert. Any other failure is returned as a doubt, because it may be due to the
+// sample. Branches that the sample does not take are only parsed.
+func CheckTemplate(text string) (doubt string, err error) {
+	data := sampleAlert(text)
+	inPrometheus := expand(TemplateVariables+text, nil, data)
+	if inPrometheus == nil {
+		return "", nil
+	}
+
+	inVMAlert := expand(TemplateVariables+vmalertVariables+text, vmalertFunctions(), vmalertAlert{alert: data})
+	if inVMAlert == nil {
+		return "only vmalert can expand it, not Prometheus, Thanos or Mimir: " + explain(inPrometheus), nil
+	}
+
+	reason := explain(inVMAlert)
+	if _, parsed := errors.AsType[template.ExecError](inVMAlert); !parsed && !errors.Is(inVMAlert, errEndless) {
+		return "", errors.New(reason)
+	}
+
+	reason, unknownField := strings.CutSuffix(reason, fmt.Sprintf(" in type %T", vmalertAlert{}))
+	if unknownField {
+		reason += ": Prometheus expands this template, not Alertmanager, so use $labels, $value, $externalLabels or $externalURL"
+	}
+	if expression, _, _ := strings.Cut(reason, ": "); unknownField && isAlwaysReached(text, expression) {
+		return "", errors.New(reason)
+	}
+	return "it fails for a sample alert: " + reason, nil
+}
+
+var labelReference = lazyregexp.New(`[lL]abels\.(\w+)`)
+
+// sampleAlert returns an alert that has every label which the template names.
+func sampleAlert(text string) alert {
+	labels := map[string]string{}
+	for _, match := range labelReference.FindAllStringSubmatch(text, -1) {
+		labels[match[1]] = unknown
+	}
+	return alert{Labels: labels, ExternalLabels: labels, ExternalURL: unknown, Value: 1.0}
+}
+
+// expand runs a template and discards its output.
+func expand(text string, moreFunctions template.FuncMap, data any) error {
+	// A template can be stopped only when it writes, so every action is preceded by some text.
+	text = strings.ReplaceAll(text, "{{", ".{{")
+
+	parsed, err := template.New("").Option("missingkey=zero").Funcs(standIns()).Funcs(moreFunctions).Parse(text)
+	if err != nil {
 		return err
 	}
-
-	message, ofAlert := strings.CutSuffix(message, fmt.Sprintf(" in type %T", alert{}))
-	if ofAlert {
-		message += ": Prometheus expands this template, not Alertmanager, so use $labels, $value, $externalLabels or $externalURL"
-	}
-	return errors.New(strings.Replace(message, ">: ", ": ", 1))
+	return parsed.Execute(new(stepCounter), data)
 }
 
-// writeEveryBranch writes a template that evaluates all that list contains, whatever its conditions are.
-func writeEveryBranch(b *strings.Builder, list *parse.ListNode) {
-	b.WriteString(".") // Every list writes something, so that even an empty loop is counted.
-	for _, node := range list.Nodes {
-		switch n := node.(type) {
-		case *parse.ActionNode, *parse.TemplateNode:
-			b.WriteString(n.String())
-		case *parse.IfNode:
-			writeBothBranches(b, "if "+n.Pipe.String(), " | _filled", n.BranchNode)
-		case *parse.WithNode:
-			writeBothBranches(b, "with "+n.Pipe.String(), " | _filled", n.BranchNode)
-		case *parse.RangeNode: // The stand-ins never return an empty collection.
-			writeBothBranches(b, "range "+n.Pipe.String(), "", n.BranchNode)
-		}
+// explain removes the column from an error, because it counts the text that we have added.
+func explain(err error) string {
+	if _, message, found := strings.Cut(err.Error(), `" at <`); found {
+		return strings.Replace(message, ">: ", ": ", 1)
 	}
+	return strings.Replace(err.Error(), "template: :", "line ", 1)
 }
 
-// writeBothBranches repeats the action that opens a branch: once with fill appended, and once with an empty value.
-func writeBothBranches(b *strings.Builder, opening, fill string, n parse.BranchNode) {
-	b.WriteString("{{" + opening + fill + "}}")
-	writeEveryBranch(b, n.List)
-	b.WriteString("{{end}}")
+// skipsWhatFollows matches the start of a block, and the functions that need not evaluate all their arguments.
+var skipsWhatFollows = lazyregexp.New(`(?s)\{\{-?\s*(if|with|range|define|block)\b.*\}\}|\{\{[^}]*\b(and|or)\b`)
 
-	if n.ElseList != nil {
-		b.WriteString("{{" + opening + " | _empty}}{{else}}")
-		writeEveryBranch(b, n.ElseList)
-		b.WriteString("{{end}}")
-	}
-}
-
-// filled returns a value of the same type that counts as true.
-func filled(v any) any {
-	switch v.(type) {
-	case bool:
-		return true
-	case int:
-		return 1
-	case float64:
-		return 1.0
-	case string:
-		return unknown
-	}
-	return v
-}
-
-// empty returns a value of the same type that counts as false.
-func empty(v any) any {
-	if v == nil {
-		return nil
-	}
-	return reflect.Zero(reflect.TypeOf(v)).Interface()
+// isAlwaysReached reports whether no condition precedes an expression of the template.
+func isAlwaysReached(text, expression string) bool {
+	at := strings.LastIndex(text, expression)
+	return at >= 0 && !skipsWhatFollows.MatchString(text[:at])
 }
 
 const maxTemplateSteps = 10_000
+
+var errEndless = fmt.Errorf("it does not end within %d steps", maxTemplateSteps)
 
 // stepCounter discards a template's output, and stops one that does not end.
 type stepCounter int
@@ -123,7 +118,7 @@ type stepCounter int
 func (c *stepCounter) Write(p []byte) (int, error) {
 	*c++
 	if *c > maxTemplateSteps {
-		return 0, fmt.Errorf("it does not end within %d steps if every branch is taken", maxTemplateSteps)
+		return 0, errEndless
 	}
 	return len(p), nil
 }

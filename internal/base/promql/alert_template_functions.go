@@ -20,11 +20,6 @@ const unknown = "1"
 
 func isKnown(text string) bool { return text != "" && text != unknown }
 
-func unknownLabels() map[string]string { return map[string]string{unknown: unknown} }
-
-// errCannotTell ends a check without a verdict.
-var errCannotTell = errors.New("the template is too complex to check")
-
 // sample is an element of a query's result.
 type sample struct {
 	Labels map[string]string
@@ -64,19 +59,26 @@ func TemplateFunctions() template.FuncMap {
 	}
 }
 
-// standIns also replaces those of Go's functions that could fail for made-up data, skip an argument or build a
-// large text.
+// standIns also replaces those of Go's functions that could fail for made-up data or build a large text.
 func standIns() template.FuncMap {
 	all := TemplateFunctions()
 	for _, name := range []string{"print", "println", "html", "js", "urlquery"} {
 		all[name] = func(...any) string { return unknown }
 	}
 	all["printf"] = printf
-
-	all["or"] = func(first any, _ ...any) any { return first }
-	all["and"] = func(first any, rest ...any) any { return append([]any{first}, rest...)[len(rest)] }
-	all["index"], all["slice"] = index, slice
+	all["slice"] = func(v any, _ ...int) any { return v }
 	return all
+}
+
+// vmalertFunctions returns stand-ins for the functions that only vmalert has, in its templates/template.go.
+func vmalertFunctions() template.FuncMap {
+	text := func(string) string { return unknown }
+	return template.FuncMap{
+		"crlfEscape": text, "quotesEscape": text, "jsonEscape": text, "htmlEscape": text, "pathEscape": text, "queryEscape": text,
+
+		"parseDurationTime": func(string) time.Duration { return time.Second },
+		"formatTime":        func(string, any) string { return unknown },
+	}
 }
 
 // largeWidth matches the formats whose result could be too large to build.
@@ -93,7 +95,7 @@ func printf(format string, values ...any) (string, error) {
 	return unknown, nil
 }
 
-func unknownSample() *sample { return &sample{Labels: unknownLabels(), Value: 1.0} }
+func unknownSample() *sample { return &sample{Value: 1.0} }
 
 func query(text string) (result []*sample, err error) {
 	if isKnown(text) {
@@ -126,40 +128,9 @@ func args(values ...any) (map[string]any, error) {
 	all := map[string]any{}
 	for i, v := range values {
 		if _, nested := v.(map[string]any); nested { // Each level could double the time that it takes to print it.
-			return nil, errCannotTell
+			return nil, errors.New("nested arguments are too complex to check")
 		}
 		all[fmt.Sprint("arg", i)] = v
 	}
 	return all, nil
-}
-
-func index(v any, keys ...any) (any, error) {
-	for _, key := range keys {
-		name, byName := key.(string)
-		_, byPosition := key.(int)
-
-		fits := false
-		switch collection := v.(type) {
-		case map[string]any:
-			v, fits = collection[name], byName
-		case map[string]string:
-			v, fits = unknown, byName
-		case []*sample:
-			v, fits = unknownSample(), byPosition
-		case string:
-			v, fits = byte(1), byPosition
-		}
-		if !fits {
-			return nil, fmt.Errorf("cannot index this value with %#v", key)
-		}
-	}
-	return v, nil
-}
-
-func slice(v any, _ ...int) (any, error) {
-	switch v.(type) {
-	case string, []*sample:
-		return filled(v), nil
-	}
-	return nil, fmt.Errorf("cannot slice a value of type %T", v)
 }
