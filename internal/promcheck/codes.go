@@ -31,6 +31,7 @@ const (
 	codeSeriesMissing      Code = "series_missing"
 	codeSeriesUneven       Code = "series_uneven"
 	codeVolumeUnmatched    Code = "data_volume_unmatched"
+	codeVolumeOnFewerHosts Code = "data_volume_on_fewer_hosts"
 
 	codeNamesDiffer Code = "names_differ"
 	codeNamesAlike  Code = "names_alike"

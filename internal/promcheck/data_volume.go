@@ -1,15 +1,18 @@
 package promcheck
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
+	"net"
 	"slices"
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/alerting/rulefile"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
 // volumeFacts holds what Prometheus stores about the configured data volumes.
@@ -18,6 +21,8 @@ type volumeFacts struct {
 	// configured and matched have one element for each cluster. matched lists its writable file systems.
 	configured []config.DataVolume
 	matched    [][]sample
+	// advertised has a sample for each client URL of each member that an exporter knows.
+	advertised []sample
 	err        error
 }
 
@@ -43,14 +48,14 @@ func (f *facts) expectVolumes(volumes []config.DataVolume, custom ...config.Cust
 func (p *prometheus) collectVolumes(ctx context.Context, v *volumeFacts) error {
 	const writable = "group by (%[1]s) (node_filesystem_avail_bytes{%[2]s} unless node_filesystem_readonly{%[2]s} == 1)"
 
-	all := queryBatch{}
+	all := queryBatch{&v.advertised: "etcd_monitor_member_advertised_reachable"}
 	for i, volume := range v.configured {
 		all[&v.matched[i]] = fmt.Sprintf(writable, strings.Join(v.set.alertLabels, ", "), volume.Matchers)
 	}
 	return p.runQueries(ctx, all)
 }
 
-// judgeVolumes compares the rules for the data volumes with the loaded ones, and reports selectors that match nothing.
+// judgeVolumes compares the rules for the data volumes with the loaded ones, and reports what each selector matches.
 func (j *judgement) judgeVolumes() {
 	if j.volumes == nil {
 		return
@@ -73,8 +78,52 @@ func (j *judgement) judgeVolumes() {
 				Advice: "Compare it with the labels of `node_filesystem_avail_bytes`: `mountpoint` is a mount point, not the data directory. " +
 					filterAdvice,
 			}, sanitize(volume.Cluster+": {"+volume.Matchers+"}"))
+			continue
+		}
+		j.listVolumes(volume.Cluster, j.volumes.matched[i])
+	}
+}
+
+// listVolumes adds a cluster's volumes to the report, with a note if they cannot be those of all its members.
+// It is no warning, because several addresses may belong to one host.
+func (j *judgement) listVolumes(name string, matched []sample) {
+	var volumes []Volume
+	for _, s := range matched {
+		volumes = append(volumes, Volume{Cluster: name, Instance: s.Labels["instance"], Mountpoint: s.Labels[config.VolumeLabel]})
+	}
+	slices.SortFunc(volumes, func(a, b Volume) int { return cmp.Compare(a.String(), b.String()) })
+	j.report.Volumes = append(j.report.Volumes, slices.Compact(volumes)...)
+
+	if watched, used := len(labelValues("instance", matched)), j.memberHosts(name); watched < used {
+		j.addFinding(Finding{
+			Code: codeVolumeOnFewerHosts, Severity: Info,
+			Text:   "A `data_volume` matches fewer hosts than the cluster's members use. A full disk on the others raises no alert.",
+			Advice: "Check that node_exporter is scraped on each member's host, and that the selector has its `instance` and `mountpoint`.",
+		}, sanitize(fmt.Sprintf("%s: %d of %d hosts", name, watched, used)))
+	}
+}
+
+// memberHosts returns the number of hosts that a cluster's members are known to use, which may be 0. The sources are
+// counted separately, because one may have a host's name and the other its address.
+func (j *judgement) memberHosts(name string) int {
+	targets := filter(j.sets[slices.Index(rules.Names, rules.Native)].markers, func(s sample) bool {
+		return j.identity(rules.Native, s.Labels)[j.site.Label()] == name
+	})
+	advertised := filter(j.volumes.advertised, func(s sample) bool { return s.Labels[j.site.Label()] == name })
+	return max(countHosts(targets, "server_id", "instance"), countHosts(advertised, "member", "endpoint"))
+}
+
+// countHosts counts the hosts in an address label. It takes one address of each member, which may have several.
+func countHosts(samples []sample, memberLabel, addressLabel string) int {
+	hosts := map[string]string{}
+	for _, s := range samples {
+		member := s.Labels[memberLabel]
+		host, _, err := net.SplitHostPort(cluster.HostPort(s.Labels[addressLabel]))
+		if err == nil && member != "" {
+			hosts[member] = max(hosts[member], host)
 		}
 	}
+	return len(unique(slices.Collect(maps.Values(hosts))))
 }
 
 // volumeClusters returns the clusters that have a data volume. Their markers carry the labels of their alerts.

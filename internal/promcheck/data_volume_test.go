@@ -1,9 +1,13 @@
 package promcheck
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
+	"strings"
 	"testing"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
@@ -39,6 +43,69 @@ func TestJudgeDataVolumes(t *testing.T) {
 			t.Errorf("%s: got %q, want %q:\n%s", c.name, codes(r), c.want, r.fullText())
 		}
 	}
+}
+
+func TestReportListsVolumesAndNotesUnwatchedHosts(t *testing.T) {
+	t.Parallel()
+	const threeHosts = "a=https://10.0.0.1:2379 b=https://10.0.0.2:2379 c=https://[fd00::3]:2379"
+
+	for _, c := range []struct{ name, cluster, advertised, volumes, want string }{
+		{name: "one of three", advertised: threeHosts, volumes: "db1=/data", want: "prod: 1 of 3 hosts"},
+		{name: "three on one host", advertised: threeHosts, volumes: "db1=/ db1=/data db1=/wal", want: "prod: 1 of 3 hosts"},
+		{name: "all", advertised: threeHosts, volumes: "db1=/data db2=/data db3=/"},
+		{name: "members share a host", advertised: "a=http://db1:1 b=http://db1:2 c=http://db1:3", volumes: "db1=/data"},
+		{name: "a member has two addresses", advertised: "a=http://db1:1 a=http://10.0.0.1:1", volumes: "db1=/data"},
+		{name: "hosts unknown", volumes: "db1=/data"},
+		{name: "hosts of another cluster", cluster: "other", advertised: threeHosts, volumes: "db1=/data"},
+	} {
+		f := watchedVolumeFacts(t, c.volumes)
+		for pair := range strings.FieldsSeq(c.advertised) {
+			member, endpoint, _ := strings.Cut(pair, "=")
+			own := labels{"cluster": cmp.Or(c.cluster, "prod"), "member": member, "endpoint": endpoint}
+			f.volumes.advertised = append(f.volumes.advertised, sample{Labels: own})
+		}
+
+		r := judge(f, nil)
+		if got := unwatchedHosts(r); got != c.want || r.Health != cluster.Healthy {
+			t.Errorf("%s: got %q, want %q and no problem:\n%s", c.name, got, c.want, r.fullText())
+		}
+		if text := r.Text(); !strings.Contains(text, "db1 /data") || strings.Contains(text, "fewer hosts") != (c.want != "") {
+			t.Errorf("%s:\n%s", c.name, text)
+		}
+	}
+}
+
+func TestTargetsOfEtcdRevealUnwatchedHosts(t *testing.T) {
+	t.Parallel()
+	f := watchedVolumeFacts(t, "db1=/data db2=/data")
+	for i, marker := range f.sets[ofNative].markers {
+		marker.Labels["instance"] = fmt.Sprintf("10.0.0.%d:2381", i)
+	}
+
+	if got, want := unwatchedHosts(judge(f, nil)), "prod: 2 of 3 hosts"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func unwatchedHosts(r Report) string {
+	for _, f := range r.Findings {
+		if f.Code == codeVolumeOnFewerHosts {
+			return strings.Join(f.Items, ", ")
+		}
+	}
+	return ""
+}
+
+// watchedVolumeFacts returns a healthy site whose selector matches volumes, which are written as instance=mountpoint.
+func watchedVolumeFacts(t *testing.T, volumes string) *facts {
+	t.Helper()
+	f := emptyVolumeFacts(t, `job="node"`)
+	f.load(ofAPIServer+1, nil)
+	for pair := range strings.FieldsSeq(volumes) {
+		instance, mountpoint, _ := strings.Cut(pair, "=")
+		f.volumes.matched[0] = append(f.volumes.matched[0], sample{Labels: labels{"instance": instance, "mountpoint": mountpoint}})
+	}
+	return f
 }
 
 // emptyVolumeFacts returns a healthy site with a data volume, whose rules and series are not there yet.

@@ -12,6 +12,7 @@ type Report struct {
 	Targets       []Target            `json:"targets"`
 	Rules         []RuleCount         `json:"rules"` // one entry per loaded rule set
 	Clusters      []Cluster           `json:"clusters"`
+	Volumes       []Volume            `json:"data_volumes,omitempty"`
 	Alertmanagers []string            `json:"alertmanagers"` // where Prometheus sends alerts
 	Routes        []Route             `json:"routes"`        // routes taken by critical alerts
 	OtherRoutes   []Route             `json:"other_routes"`  // routes taken by warning and info alerts
@@ -87,6 +88,16 @@ type Cluster struct {
 	OnlyDuringFault []string `json:"fault_series"`
 	DisplayOnly     []string `json:"dashboard_series"`
 }
+
+// Volume is a writable file system that a cluster's data_volume matches.
+type Volume struct {
+	Cluster    string `json:"cluster"`
+	Instance   string `json:"instance"`
+	Mountpoint string `json:"mountpoint"`
+}
+
+// String names the file system without its cluster.
+func (v Volume) String() string { return v.Instance + " " + v.Mountpoint }
 
 // InoperativeAlert is an alert that cannot fire because series are missing.
 type InoperativeAlert struct {

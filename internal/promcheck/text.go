@@ -188,10 +188,23 @@ func (r *Report) checkedLines() (lines []string) {
 	if len(names) > 0 {
 		lines = append(lines, "clusters: "+joinTruncated(unique(names)))
 	}
+	lines = append(lines, r.volumeLines()...)
 	if len(r.Alertmanagers) > 0 {
 		lines = append(lines, "Prometheus sends alerts to "+joinTruncated(r.Alertmanagers))
 	}
 	return lines
+}
+
+// volumeLines returns a line for each cluster that has volumes, up to the usual limit.
+func (r *Report) volumeLines() (lines []string) {
+	byCluster := map[string][]string{}
+	for _, v := range r.Volumes {
+		byCluster[v.Cluster] = append(byCluster[v.Cluster], v.String())
+	}
+	for name, volumes := range byCluster {
+		lines = append(lines, fmt.Sprintf("%s of %s: %s", display.Count(len(volumes), "data volume"), name, joinTruncated(volumes)))
+	}
+	return truncateList(unique(lines))
 }
 
 func (c Cluster) problemLines() (lines []string) {
