@@ -33,6 +33,13 @@ groups:
           min_over_time(etcd_monitor:volume_fall_bytes:15m[30m]) / 900 > min_over_time(etcd_monitor:volume_fall_bytes:2h[3h]) / 7200
           or min_over_time(etcd_monitor:volume_fall_bytes:2h[3h]) / 7200
 
+      # The forecast in the page's text. It has the page's rates and horizons, and prefers the most recent rate.
+      - record: etcd_monitor:volume_seconds_until_full
+        expr: |-
+          etcd_monitor:volume_avail_bytes / (min_over_time(etcd_monitor:volume_fall_bytes:2m[3m]) / 120) < 15 * 60
+          or etcd_monitor:volume_avail_bytes / (min_over_time(etcd_monitor:volume_fall_bytes:6m[12m]) / 360) < 12 * 60
+          or etcd_monitor:volume_avail_bytes / etcd_monitor:volume_fill_bytes_per_second < 30 * 60
+
       # A quiet cluster collects WAL files for hours before it purges them. A fall of that size is no trend until
       # it goes deeper than the one before. The offset outlasts the pause between two steps of a real fall.
       - alert: EtcdDataVolumeFillingUp
@@ -51,7 +58,7 @@ groups:
             At the current rate, {{ $labels.mountpoint }} on {{ $labels.instance }} will be full in about
             {{ $value | humanizeDuration | reReplaceAll " [0-9]+s$" "" }}. That host's member of {{ $labels.cluster }} will then exit.
           resolved: 'The volume {{ $labels.mountpoint }} on {{ $labels.instance }} in etcd cluster {{ $labels.cluster }} was filling up.'
-          command: df -h '{{ reReplaceAll "'" "'\\''" $labels.mountpoint }}'
+          command: df -h '{{ reReplaceAll "'" "'\\''" $labels.mountpoint }}' && df -i '{{ reReplaceAll "'" "'\\''" $labels.mountpoint }}'
           run_on: the host of {{ $labels.instance }} in {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDataVolumeFillingUp.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
@@ -85,12 +92,15 @@ groups:
         annotations:
           summary: 'The volume {{ $labels.mountpoint }} on {{ $labels.instance }} in etcd cluster {{ $labels.cluster }} is running out of space.'
           description: >-
-            {{ if ge $value 0.0 }}{{ $labels.mountpoint }} on {{ $labels.instance }} has {{ $value | humanize1024 }}B left. That
+            {{ if ge $value 0.0 }}{{ $labels.mountpoint }} on {{ $labels.instance }} has {{ $value | humanize1024 }}B left
+            {{- range printf "min(etcd_monitor:volume_seconds_until_full{cluster=%q,instance=%q,mountpoint=%q} > 0)"
+            $labels.cluster $labels.instance $labels.mountpoint | query }}, and at the current rate will be full in about
+            {{ .Value | humanizeDuration | reReplaceAll " [0-9]+s$" "" }}{{ end }}. That
             host's member of {{ $labels.cluster }} exits when the volume is full{{ else }}{{ $labels.mountpoint }} on
             {{ $labels.instance }} in {{ $labels.cluster }} cannot be measured right now. The alert keeps firing until recovery
             is confirmed, for up to a day{{ end }}. Do not defragment, and do not delete WAL files.
           resolved: 'The volume {{ $labels.mountpoint }} on {{ $labels.instance }} in etcd cluster {{ $labels.cluster }} was running out of space.'
-          command: df -h '{{ reReplaceAll "'" "'\\''" $labels.mountpoint }}'
+          command: df -h '{{ reReplaceAll "'" "'\\''" $labels.mountpoint }}' && df -i '{{ reReplaceAll "'" "'\\''" $labels.mountpoint }}'
           run_on: the host of {{ $labels.instance }} in {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDataVolumeFillingUp.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}

@@ -29,7 +29,7 @@ tests:
               description: >-
                 At the current rate, /data on db1 will be full in about 1h 15m. That host's member of default will then exit.
               resolved: The volume /data on db1 in etcd cluster default was filling up.
-              command: df -h '/data'
+              command: df -h '/data' && df -i '/data'
               run_on: the host of db1 in default, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDataVolumeFillingUp.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=default
@@ -44,6 +44,20 @@ tests:
         expr: ALERTS{alertname="EtcdDataVolumeFillingUp",alertstate="firing",severity="critical"}
         exp_samples:
           - {value: 1, labels: 'ALERTS{alertname="EtcdDataVolumeFillingUp",alertstate="firing",cluster="default",instance="db1",mountpoint="/data",severity="critical",origin="exporter",kind="data_volume_filling_up",type="disk_usage"}'}
+    alert_rule_test:
+      - alertname: EtcdDataVolumeFillingUp
+        eval_time: 14m
+        exp_alerts:
+          - exp_labels: {cluster: default, instance: db1, mountpoint: /data, severity: critical, origin: exporter, kind: data_volume_filling_up, type: disk_usage}
+            exp_annotations:
+              summary: The volume /data on db1 in etcd cluster default is running out of space.
+              description: >-
+                /data on db1 has 1.863GiB left, and at the current rate will be full in about 1m. That host's member of default exits when the volume is full. Do not defragment, and do not delete WAL files.
+              resolved: The volume /data on db1 in etcd cluster default was running out of space.
+              command: df -h '/data' && df -i '/data'
+              run_on: the host of db1 in default, as root
+              runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDataVolumeFillingUp.md
+              dashboard_url: /d/etcd-monitor-cluster?var-cluster=default
 
   - name: full in half an hour
     interval: 1m
@@ -55,6 +69,20 @@ tests:
         expr: ALERTS{alertname="EtcdDataVolumeFillingUp",alertstate="firing",severity="critical"}
         exp_samples:
           - {value: 1, labels: 'ALERTS{alertname="EtcdDataVolumeFillingUp",alertstate="firing",cluster="default",instance="db1",mountpoint="/data",severity="critical",origin="exporter",kind="data_volume_filling_up",type="disk_usage"}'}
+    alert_rule_test:
+      - alertname: EtcdDataVolumeFillingUp
+        eval_time: 17m
+        exp_alerts:
+          - exp_labels: {cluster: default, instance: db1, mountpoint: /data, severity: critical, origin: exporter, kind: data_volume_filling_up, type: disk_usage}
+            exp_annotations:
+              summary: The volume /data on db1 in etcd cluster default is running out of space.
+              description: >-
+                /data on db1 has 12.11GiB left, and at the current rate will be full in about 13m. That host's member of default exits when the volume is full. Do not defragment, and do not delete WAL files.
+              resolved: The volume /data on db1 in etcd cluster default was running out of space.
+              command: df -h '/data' && df -i '/data'
+              run_on: the host of db1 in default, as root
+              runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDataVolumeFillingUp.md
+              dashboard_url: /d/etcd-monitor-cluster?var-cluster=default
 
   - name: a large file every five minutes
     interval: 1m
@@ -65,6 +93,20 @@ tests:
         expr: ALERTS{alertname="EtcdDataVolumeFillingUp",alertstate="firing",severity="critical"}
         exp_samples:
           - {value: 1, labels: 'ALERTS{alertname="EtcdDataVolumeFillingUp",alertstate="firing",cluster="default",instance="db1",mountpoint="/data",severity="critical",origin="exporter",kind="data_volume_filling_up",type="disk_usage"}'}
+    alert_rule_test:
+      - alertname: EtcdDataVolumeFillingUp
+        eval_time: 33m
+        exp_alerts:
+          - exp_labels: {cluster: default, instance: db1, mountpoint: /data, severity: critical, origin: exporter, kind: data_volume_filling_up, type: disk_usage}
+            exp_annotations:
+              summary: The volume /data on db1 in etcd cluster default is running out of space.
+              description: >-
+                /data on db1 has 1.397GiB left, and at the current rate will be full in about 9m. That host's member of default exits when the volume is full. Do not defragment, and do not delete WAL files.
+              resolved: The volume /data on db1 in etcd cluster default was running out of space.
+              command: df -h '/data' && df -i '/data'
+              run_on: the host of db1 in default, as root
+              runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDataVolumeFillingUp.md
+              dashboard_url: /d/etcd-monitor-cluster?var-cluster=default
 
   - name: small hourly steps keep the warning on between them
     interval: 1m
@@ -118,7 +160,7 @@ tests:
               description: >-
                 /data on db1 has 121.1MiB left. That host's member of default exits when the volume is full. Do not defragment, and do not delete WAL files.
               resolved: The volume /data on db1 in etcd cluster default was running out of space.
-              command: df -h '/data'
+              command: df -h '/data' && df -i '/data'
               run_on: the host of db1 in default, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDataVolumeFillingUp.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=default
@@ -144,7 +186,7 @@ tests:
               description: >-
                 /data on db1 in default cannot be measured right now. The alert keeps firing until recovery is confirmed, for up to a day. Do not defragment, and do not delete WAL files.
               resolved: The volume /data on db1 in etcd cluster default was running out of space.
-              command: df -h '/data'
+              command: df -h '/data' && df -i '/data'
               run_on: the host of db1 in default, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDataVolumeFillingUp.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=default
