@@ -50,6 +50,21 @@ func TestRenderAndCheckRejectBrokenRuleTemplate(t *testing.T) {
 	}
 }
 
+func TestRenderAndCheckWarnAboutDoubtfulRuleTemplate(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "monitor.yml")
+	write(t, file, "prometheus: {custom_rules: {EtcdMemberDown: {annotations: {a: '{{ .Expr }}'}}}}")
+
+	for _, command := range [][]string{
+		{"check", "config"}, {"render", "rules"}, {"render", "prometheusrule"}, {"render", "all", "--out=" + t.TempDir()},
+	} {
+		code, _, stderr := runCommand(t, append(command, "--config.file="+file)...)
+		if code != cli.ExitOK {
+			t.Errorf("%s: exit code %d: %s", command, code, stderr)
+		}
+		contains(t, stderr, []string{"only vmalert can expand it"}, nil)
+	}
+}
+
 // pagesByKind returns the bundled pages for each value of the kind label.
 func pagesByKind(t *testing.T) map[string][]config.BundledAlert {
 	t.Helper()

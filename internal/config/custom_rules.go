@@ -179,7 +179,8 @@ func (d *document) readTemplates(n *yaml.Node, path string) map[string]string {
 		d.settings[full] = setting{value: all[name], origin: at}
 		doubt, err := promql.CheckTemplate(all[name])
 		if doubt != "" {
-			d.warn(d.origin(pair[1]), full, "check this template: %s", doubt)
+			// This kind of warning is the one that `render` prints.
+			d.warnNoEffect(d.origin(pair[1]), full, "check this template: %s", doubt)
 		}
 		if err != nil {
 			// Helm cannot check templates, and the exporter does not use them, so this must not stop the exporter.

@@ -67,7 +67,7 @@ func CheckTemplate(text string) (doubt string, err error) {
 	return "it fails for a sample alert: " + reason, nil
 }
 
-var labelReference = lazyregexp.New(`[lL]abels\.(\w+)`)
+var labelReference = lazyregexp.New(`[lL]abels(?:\.| ")(\w+)`)
 
 // sampleAlert returns an alert that has every label which the template names.
 func sampleAlert(text string) alert {

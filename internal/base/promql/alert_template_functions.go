@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/prometheus/common/helpers/templates"
-	"github.com/prometheus/common/model"
 	"github.com/prometheus/prometheus/promql/parser"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
@@ -27,15 +26,15 @@ type sample struct {
 }
 
 // TemplateFunctions returns stand-ins for the functions that Prometheus adds to Go's built-in ones, in its
-// template/template.go. They have the same signatures and refuse the same constants, but do not compute anything.
+// template/template.go. They take the same arguments, but their results are made up.
 // The package itself is not imported, because it would bring the query engine with it.
 func TemplateFunctions() template.FuncMap {
 	text := func(string) string { return unknown }
-	number := func(v any) (string, error) { return unknown, checkNumber(v) }
+	number := templates.HumanizeDuration // All these functions accept the same values.
 
 	return template.FuncMap{
 		"query":       query,
-		"first":       func([]*sample) *sample { return unknownSample() },
+		"first":       func([]*sample) *sample { return &sample{Value: 1.0} },
 		"sortByLabel": func(_ string, result []*sample) []*sample { return result },
 		"label":       func(string, *sample) string { return unknown },
 		"value":       func(*sample) any { return 1.0 },
@@ -43,16 +42,16 @@ func TemplateFunctions() template.FuncMap {
 
 		"humanize": number, "humanize1024": number, "humanizeDuration": number, "humanizePercentage": number, "humanizeTimestamp": number,
 
-		"toTime":        func(v any) (*time.Time, error) { return new(time.Time), checkNumber(v) },
-		"toDuration":    func(v any) (*time.Duration, error) { return new(time.Second), checkNumber(v) },
-		"parseDuration": parseDuration,
+		"toTime":        func(any) *time.Time { return new(time.Time) },
+		"toDuration":    func(any) *time.Duration { return new(time.Second) },
+		"parseDuration": func(string) float64 { return 1 },
 		"now":           func() float64 { return 1 },
 
 		"title": text, "toUpper": text, "toLower": text, "stripPort": text, "stripDomain": text,
 		"graphLink": text, "tableLink": text, "urlQueryEscape": text, "safeHtml": text,
 
-		"match":        func(pattern, _ string) (bool, error) { return regexp.MatchString(pattern, "") },
-		"reReplaceAll": replaceAll,
+		"match":        regexp.MatchString,
+		"reReplaceAll": func(pattern, _, _ string) string { return regexp.MustCompile(pattern).FindString(unknown) },
 		"args":         args,
 		"externalURL":  func() string { return unknown },
 		"pathPrefix":   func() string { return unknown },
@@ -95,33 +94,11 @@ func printf(format string, values ...any) (string, error) {
 	return unknown, nil
 }
 
-func unknownSample() *sample { return &sample{Value: 1.0} }
-
 func query(text string) (result []*sample, err error) {
 	if isKnown(text) {
 		_, err = parser.NewParser(parser.Options{EnableExperimentalFunctions: true}).ParseExpr(text)
 	}
-	return []*sample{unknownSample()}, err
-}
-
-func checkNumber(v any) error {
-	if v == "" {
-		return nil
-	}
-	_, err := templates.ConvertToFloat(v)
-	return err
-}
-
-func parseDuration(text string) (seconds float64, err error) {
-	if isKnown(text) {
-		_, err = model.ParseDurationAllowNegative(text)
-	}
-	return 1, err
-}
-
-func replaceAll(pattern, _, _ string) (string, error) {
-	_, err := regexp.Compile(pattern)
-	return unknown, err
+	return []*sample{{Value: 1.0}}, err
 }
 
 func args(values ...any) (map[string]any, error) {

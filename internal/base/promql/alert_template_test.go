@@ -55,7 +55,6 @@ var doubtfulTemplates = map[string]string{
 	`{{ query "up{" }}`:                          "error calling query",
 	`{{ gt $value 5 }}`:                          "incompatible types",
 	`{{ reReplaceAll "(" "" $labels.a }}`:        "missing closing )",
-	`{{ parseDuration "5 minutes" }}`:            "error calling parseDuration",
 	`{{ range query "up" }}{{ .Name }}{{ end }}`: "field Name",
 }
 
