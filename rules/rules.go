@@ -70,8 +70,8 @@ func PrometheusRule(name string, l Links, m Manifest) ([]byte, error) {
 	return m.Render(name, Options{Links: l})
 }
 
-// Render is like PrometheusRule, but accepts all options. If the exporter's rules are too large for kubectl
-// apply, it returns them as two objects.
+// Render is like PrometheusRule, but accepts all options. If the rules are too large for kubectl
+// apply, it returns them as several objects.
 func (m Manifest) Render(name string, o Options) ([]byte, error) {
 	return rulefile.Manifest(m).Render(files, name, o)
 }

@@ -2,7 +2,6 @@ package rulefile
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
 	"io/fs"
 	"slices"
@@ -30,6 +29,9 @@ const (
 	exampleMatchers = `job="node"`
 	exampleCluster  = `"default"`
 )
+
+// volumeSeparator joins the clusters in the expression of availableRecord. No other line there may start with "or".
+const volumeSeparator = "\nor "
 
 // WithDataVolumes returns o with the clusters' data volumes. It is a function because the fields and methods of
 // Options are public API.
@@ -65,7 +67,7 @@ func applyVolumes(text []byte, files fs.FS, o Options) ([]byte, error) {
 	// node_exporter's targets need not agree with etcd's on a kept label, so volumes and databases are
 	// joined by the cluster's name alone.
 	byName := promql.Site{ClusterLabel: o.Site.ClusterLabel}
-	expressions := map[string]string{availableRecord: strings.Join(terms, "\nor "), noRoomAlert: byName.Fill(forms[noRoomAlert])}
+	expressions := map[string]string{availableRecord: strings.Join(terms, volumeSeparator), noRoomAlert: byName.Fill(forms[noRoomAlert])}
 
 	return editRules(text, func(rule *yaml.Node) bool {
 		if expr, ok := expressions[nameOf(rule)]; ok {
@@ -116,27 +118,8 @@ func quoteReplacement(text string) string {
 	return fmt.Sprintf("%+q", strings.ReplaceAll(text, "$", "$$"))
 }
 
-// volumeObject returns the DataVolume rules as a PrometheusRule object. They never share one with other rules,
-// because they grow with the number of clusters.
-func (m Manifest) volumeObject(files fs.FS, o Options) ([]byte, error) {
-	m.Name = cmp.Or(m.Name, "etcd-monitor-"+DataVolume)
-	object, err := m.renderObjects(files, DataVolume, o)
-	if err != nil {
-		return nil, err
-	}
-
-	size, err := sizeAsJSON(string(object))
-	if err != nil {
-		return nil, err
-	}
-	if size > maxAnnotationsSize {
-		return nil, fmt.Errorf("the PrometheusRule for %d data volumes has %d bytes, but kubectl apply accepts only %d: "+
-			"shorten the selectors, or load the output of `render rules` instead", len(o.volumes), size, maxAnnotationsSize)
-	}
-	return object, nil
-}
-
-// withVolumeObject returns the Exporter rules as PrometheusRule objects, followed by that of the DataVolume rules.
+// withVolumeObject returns the Exporter rules as PrometheusRule objects, followed by those of the DataVolume rules.
+// They never share an object, because the latter grow with the number of clusters.
 func (m Manifest) withVolumeObject(files fs.FS, o Options) ([]byte, error) {
 	objects, err := m.renderObjects(files, Exporter, WithDataVolumes(o, nil))
 	if err != nil {
@@ -146,7 +129,7 @@ func (m Manifest) withVolumeObject(files fs.FS, o Options) ([]byte, error) {
 	if m.Name != "" {
 		m.Name += "-" + DataVolume
 	}
-	added, err := m.volumeObject(files, o)
+	added, err := m.renderObjects(files, DataVolume, o)
 	if err != nil {
 		return nil, err
 	}

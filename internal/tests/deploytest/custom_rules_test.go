@@ -120,7 +120,7 @@ func TestChartAndProgramKeepTextsOfCustomRules(t *testing.T) {
 	}
 }
 
-func TestChartAndProgramRefuseOversizedCustomRules(t *testing.T) {
+func TestChartAndProgramReportOversizedCustomRules(t *testing.T) {
 	suite.Kubernetes(t)
 	dir := t.TempDir()
 	entries := fmt.Sprintf(`{"EtcdMemberDown": {"annotations": {"own": %q}}}`, strings.Repeat("a", 520_000))
@@ -129,9 +129,10 @@ func TestChartAndProgramRefuseOversizedCustomRules(t *testing.T) {
 	values := filepath.Join(dir, "values.yml")
 	etcdtest.OK(t, os.WriteFile(values, []byte("config: {prometheus: {custom_rules: "+entries+"}}"), 0o600))
 
-	_, ofProgram := rules.Manifest{}.Render(rules.Exporter, rulefile.WithCustomRules(rules.Options{}, c.CustomRules()))
+	objects, err := rules.Manifest{}.Render(rules.Exporter, rulefile.WithCustomRules(rules.Options{}, c.CustomRules()))
+	etcdtest.OK(t, err)
 	_, ofChart := templated(t, "", "preset=kubeadm", "prometheusOperator.enabled=true", "--values="+values)
-	for _, err := range []error{ofProgram, ofChart} {
+	for _, err := range []error{rulefile.CheckSizes(objects), ofChart} {
 		if err == nil || !strings.Contains(err.Error(), "shorten the texts") {
 			t.Errorf("the error is %v", err)
 		}

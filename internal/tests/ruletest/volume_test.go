@@ -111,10 +111,10 @@ func TestVolumeRulesAreOnlyAddedToTheExportersRules(t *testing.T) {
 	}
 }
 
-func TestVolumeObjectThatIsTooLargeIsRefused(t *testing.T) {
+func TestVolumeObjectThatIsTooLargeIsDivided(t *testing.T) {
 	t.Parallel()
-	_, err := rules.Manifest{}.Render(rules.Exporter, withFleet(1000))
-	if err == nil || !strings.Contains(err.Error(), "1000 data volumes") {
-		t.Errorf("got %v, want an error about the size", err)
+	objects, err := rules.Manifest{}.Render(rules.Exporter, withFleet(1000))
+	if err != nil || !strings.Contains(string(objects), "name: etcd-monitor-data-volume-part-2\n") {
+		t.Errorf("there is no second part: %v", err)
 	}
 }
