@@ -74,7 +74,7 @@ func (f ruleFlags) options(c *config.File, path string) (rules.Options, error) {
 }
 
 // ruleSetCommand returns a command that renders one rule set with the format function and prints it.
-func ruleSetCommand(cmd *kingpin.CmdClause, runbooks *string, format func(string, rules.Options, io.Writer) ([]byte, error)) command {
+func ruleSetCommand(cmd *kingpin.CmdClause, runbooks *string, format func(string, rules.Options) ([]byte, error)) command {
 	flags, s := addRuleFlags(cmd, runbooks), addOfflineSettings(cmd, "prometheus", "api.external_url")
 	name := cmd.Arg("NAME", "Rule set: exporter uses etcd-monitor's metrics, native uses only etcd's own metrics, "+
 		"and apiserver uses only the Kubernetes API server's metrics. "+
@@ -108,7 +108,8 @@ func ruleSetCommand(cmd *kingpin.CmdClause, runbooks *string, format func(string
 			printDataVolumeNote(stderr, c, cmd.FullCommand())
 		}
 		printCustomRuleNotes(stderr, c, *name)
-		return format(*name, o, stderr)
+		o = rulefile.WithWarnings(o, func(text string) { fmt.Fprintln(stderr, cli.WarningPrefix+text) })
+		return format(*name, o)
 	})
 }
 
@@ -128,8 +129,7 @@ func printCustomRuleNotes(stderr io.Writer, c *config.File, sets ...string) {
 }
 
 func addRenderRules(render *kingpin.CmdClause, runbooks *string) command {
-	cmd := render.Command("rules", "Print the alerting rules for Prometheus.")
-	return ruleSetCommand(cmd, runbooks, func(name string, o rules.Options, _ io.Writer) ([]byte, error) { return rules.Render(name, o) })
+	return ruleSetCommand(render.Command("rules", "Print the alerting rules for Prometheus."), runbooks, rules.Render)
 }
 
 func addRenderPrometheusRule(render *kingpin.CmdClause, runbooks *string) command {
@@ -139,17 +139,7 @@ func addRenderPrometheusRule(render *kingpin.CmdClause, runbooks *string) comman
 	cmd.Flag("namespace", "Namespace of the object.").NoEnvar().StringVar(&m.Namespace)
 	cmd.Flag("label", "Label to add to the object, such as release=kube-prometheus. Prometheus uses labels to select rules. "+
 		"Can be repeated.").PlaceHolder("KEY=VALUE").NoEnvar().StringMapVar(&m.Labels)
-	return ruleSetCommand(cmd, runbooks, func(name string, o rules.Options, stderr io.Writer) ([]byte, error) {
-		objects, err := m.Render(name, o)
-		if err != nil {
-			return nil, err
-		}
-
-		if err := rulefile.CheckSizes(objects); err != nil {
-			fmt.Fprintln(stderr, cli.WarningPrefix+err.Error())
-		}
-		return objects, nil
-	})
+	return ruleSetCommand(cmd, runbooks, func(name string, o rules.Options) ([]byte, error) { return m.Render(name, o) })
 }
 
 func addRenderTemplates(render *kingpin.CmdClause) command {

@@ -94,16 +94,16 @@ func (m Manifest) renderObjects(files fs.FS, name string, o Options) ([]byte, er
 		return nil, fmt.Errorf("rules %s: %w", name, err)
 	}
 	if name != Exporter || size <= maxUndividedSize {
-		objects, err := m.wrapInParts(string(groups))
-		return []byte(comment + objects), err
+		objects, err := m.wrapInParts(nil, string(groups), o)
+		return []byte(comment + strings.Join(objects, "---\n")), err
 	}
 
 	second := m
 	second.Name += "-additional"
 	main, additional := splitGroups(string(groups))
-	main, mainErr := m.wrapInParts(main)
-	additional, err = second.wrapInParts(additional)
-	return []byte(comment + main + "---\n" + additional), cmp.Or(mainErr, err)
+	objects, mainErr := m.wrapInParts(nil, main, o)
+	more, err := second.wrapInParts(nil, additional, o)
+	return []byte(comment + strings.Join(append(objects, more...), "---\n")), cmp.Or(mainErr, err)
 }
 
 func sizeAsJSON(document string) (int, error) {

@@ -3,6 +3,7 @@ package rulefile
 // This file divides rules that are too large for one PrometheusRule object.
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"strings"
@@ -15,49 +16,50 @@ type ruleGroup struct {
 	Rules    []map[string]any `yaml:"rules"`
 }
 
-// wrapInParts wraps the text of rule groups in as many objects as kubectl apply needs, and names them as the chart
-// does. A single rule that is too large gets an object of its own.
-func (m Manifest) wrapInParts(groups string) (string, error) {
-	var objects []string
-	for part, pending := m, []string{groups}; len(pending) > 0; {
-		if err := part.validate(); err != nil {
-			return "", err
-		}
-
-		object := part.wrapGroups(pending[0])
-		halves, err := halvesIfTooLarge(object)
-		if err != nil {
-			return "", err
-		}
-
-		pending = append(halves, pending[1:]...)
-		if len(halves) == 0 {
-			objects = append(objects, object)
-			part.Name = fmt.Sprintf("%s-part-%d", m.Name, len(objects)+1)
-		}
-	}
-	return strings.Join(objects, "---\n"), nil
+// WithWarnings returns o with a function that is told of objects that remain too large for kubectl apply.
+func WithWarnings(o Options, warn func(string)) Options {
+	o.warn = warn
+	return o
 }
 
-// halvesIfTooLarge returns the groups of an object as two texts, or nothing if it fits or cannot be divided.
-func halvesIfTooLarge(object string) (texts []string, err error) {
-	if size, err := sizeAsJSON(object); err != nil || size <= maxAppliedSize {
+// wrapInParts wraps the text of rule groups in as many objects as kubectl apply needs, and appends them to the
+// earlier parts. It names them as the chart does.
+func (m Manifest) wrapInParts(parts []string, groups string, o Options) ([]string, error) {
+	part := m
+	if len(parts) > 0 {
+		part.Name += fmt.Sprintf("-part-%d", len(parts)+1)
+	}
+
+	object := part.wrapGroups(groups)
+	size, err := sizeAsJSON(object)
+	if err != nil || size <= maxAppliedSize {
+		return append(parts, object), cmp.Or(err, part.validate())
+	}
+
+	var parsed []ruleGroup
+	if err := yaml.Unmarshal([]byte(groups), &parsed); err != nil {
 		return nil, err
 	}
 
-	var parsed struct{ Spec struct{ Groups []ruleGroup } }
-	if err := yaml.Unmarshal([]byte(object), &parsed); err != nil {
-		return nil, err
+	halves := halve(parsed)
+	if halves == nil {
+		if o.warn != nil {
+			o.warn(fmt.Sprintf("the PrometheusRule %s has %d bytes, but kubectl apply accepts only %d: shorten the texts "+
+				"in prometheus.custom_rules, the selectors or the clusters' names, or use kubectl apply --server-side", part.Name, size, maxAppliedSize))
+		}
+		return append(parts, object), part.validate()
 	}
 
-	for _, half := range halve(parsed.Spec.Groups) {
+	for _, half := range halves {
 		text, err := yaml.Marshal(half)
+		if err == nil {
+			parts, err = m.wrapInParts(parts, string(text), o)
+		}
 		if err != nil {
 			return nil, err
 		}
-		texts = append(texts, string(text))
 	}
-	return texts, nil
+	return parts, nil
 }
 
 // halve divides a group only as a last resort, because a rule may see the results of another group one evaluation
@@ -81,19 +83,4 @@ func halve(groups []ruleGroup) [][]ruleGroup {
 		return nil
 	}
 	return [][]ruleGroup{{first}, {second}}
-}
-
-// CheckSizes returns an error if kubectl apply would reject one of the objects from [Manifest.Render].
-func CheckSizes(objects []byte) error {
-	for object := range strings.SplitSeq(string(objects), "\n---\n") {
-		size, err := sizeAsJSON(object)
-		if err != nil {
-			return err
-		}
-		if size > maxAppliedSize {
-			return fmt.Errorf("a PrometheusRule with a single rule has %d bytes, but kubectl apply accepts only %d: shorten the texts "+
-				"in prometheus.custom_rules, the selectors or the clusters' names, or use kubectl apply --server-side", size, maxAppliedSize)
-		}
-	}
-	return nil
 }

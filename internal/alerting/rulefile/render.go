@@ -43,6 +43,7 @@ type Options struct {
 	volumes     []config.DataVolume
 	customRules []config.CustomRule
 	platforms   clustersByPlatform
+	warn        func(string)
 }
 
 // Render returns a rule file for Prometheus.

@@ -129,10 +129,12 @@ func TestChartAndProgramReportOversizedCustomRules(t *testing.T) {
 	values := filepath.Join(dir, "values.yml")
 	etcdtest.OK(t, os.WriteFile(values, []byte("config: {prometheus: {custom_rules: "+entries+"}}"), 0o600))
 
-	objects, err := rules.Manifest{}.Render(rules.Exporter, rulefile.WithCustomRules(rules.Options{}, c.CustomRules()))
+	var warning error
+	options := rulefile.WithWarnings(rules.Options{}, func(text string) { warning = fmt.Errorf("warning: %s", text) })
+	_, err = rules.Manifest{}.Render(rules.Exporter, rulefile.WithCustomRules(options, c.CustomRules()))
 	etcdtest.OK(t, err)
 	_, ofChart := templated(t, "", "preset=kubeadm", "prometheusOperator.enabled=true", "--values="+values)
-	for _, err := range []error{rulefile.CheckSizes(objects), ofChart} {
+	for _, err := range []error{warning, ofChart} {
 		if err == nil || !strings.Contains(err.Error(), "shorten the texts") {
 			t.Errorf("the error is %v", err)
 		}
