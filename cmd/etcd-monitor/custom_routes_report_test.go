@@ -38,6 +38,10 @@ time_intervals:
 		"kept label":       {prometheus: "keep_labels: [team]", routes: "- {matchers: [team = pay, alertname = EtcdQuorumLost], receiver: slack}", note: "1 alert, sent to slack"},
 		"external label":   {routes: "- {matchers: [env = a], receiver: slack}\n- {matchers: [env = b], receiver: slack}", note: ":3:3: this route matches 0 alerts, unless"},
 		"kind of warnings": {routes: "- {matchers: [kind = no_fault_tolerance], receiver: nobody}", note: "sent to nobody"},
+		"dropped label that one alert sets": {
+			prometheus: "custom_rules: {EtcdMemberDown: {labels: {team: pay}}}",
+			routes:     "- {matchers: [team = pay], receiver: slack}", warning: "add team to prometheus.keep_labels",
+		},
 		"turned off": {
 			prometheus: "custom_rules: {EtcdDatabaseFragmented: {enabled: false}}",
 			routes:     "- {matchers: [alertname = EtcdDatabaseFragmented], receiver: slack}", warning: "turned off",
@@ -54,8 +58,9 @@ time_intervals:
 			routes:     "- {matchers: [alertname = EtcdMemberDown], receiver: nobody}", warning: lost + " such as EtcdMemberDown",
 		},
 
-		"muted warning":  {routes: "- {matchers: [alertname = EtcdNoFaultTolerance], receiver: pagerduty}", warning: "`EtcdNoFaultTolerance: {severity: critical}`"},
-		"muted by pages": {routes: "- {matchers: [alertname = EtcdDatabaseNearQuota, severity = warning], receiver: pagerduty}"},
+		"muted warning":         {routes: "- {matchers: [alertname = EtcdNoFaultTolerance], receiver: pagerduty}", warning: "`EtcdNoFaultTolerance: {severity: critical}`"},
+		"muted by pages":        {routes: "- {matchers: [alertname = EtcdDatabaseNearQuota, severity = warning], receiver: pagerduty}"},
+		"muted only by helpers": {routes: "- {receiver: pagerduty}"},
 		"a team's pager": {
 			routes:  "- {matchers: [alertname = EtcdWALFsyncSlow, severity = warning], receiver: dba}\nreceivers: [{name: dba, opsgenie_configs: [{api_key_file: /key}]}]",
 			warning: "with monitoring.thresholds.",

@@ -289,8 +289,10 @@ func (t *routeTrial) judgePagedWarning(warning possibleAlert, alerts []possibleA
 	}
 
 	inhibitions := filter(t.Inhibitions, func(i inhibition) bool { return warning.canMatch(i.targets()) })
+
+	// Helper alerts mute on purpose, during planned work, and cannot be routed.
 	sources := filter(alerts, func(source possibleAlert) bool {
-		return slices.ContainsFunc(inhibitions, func(i inhibition) bool { return i.allowsMuting(source, warning) })
+		return !source.rule.isHelper() && slices.ContainsFunc(inhibitions, func(i inhibition) bool { return i.allowsMuting(source, warning) })
 	})
 
 	for _, pager := range pagers {

@@ -81,7 +81,8 @@ func (s siteAlerts) alert(set *ruleSet, r *rule, series labels) possibleAlert {
 
 // isDropped reports whether a label is one of a cluster's that the rules do not keep.
 func (s siteAlerts) isDropped(name string) bool {
-	return s.ofClusters[name] != "" && s.ofRules[name] == "" && !slices.Contains(s.config.Prometheus().Keep, name)
+	isOurs := slices.Contains([]string{"severity", "origin", "kind", "type"}, name)
+	return s.ofClusters[name] != "" && !isOurs && !slices.Contains(s.config.Prometheus().Keep, name)
 }
 
 // assuming returns the alert with values for its wildcards that satisfy the conditions, where one is obvious.

@@ -40,8 +40,8 @@ groups:
           unless on (cluster, endpoint, file, subject) (
             label_replace(label_join(
               last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[12m])
-              and ignoring (file, subject) last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[90s])
-              unless on (cluster, endpoint, exported_endpoint, file, subject) last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[90s])
+              and ignoring (file, subject) last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[2m])
+              unless on (cluster, endpoint, exported_endpoint, file, subject) last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[2m])
             , "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")
             and on (cluster, endpoint, file, subject) ALERTS{alertname="EtcdCertificateExpiring",alertstate="pending",severity="critical"} offset 10m
             unless on (cluster, endpoint, file, subject) ALERTS{alertname="EtcdCertificateExpiring",alertstate="firing",severity="critical"}

@@ -21,7 +21,7 @@ groups:
       - alert: EtcdMemberDown
         expr: >-
           (
-            max by (cluster, member) (etcd_monitor_member_up or (last_over_time(etcd_monitor_member_up[1m]) unless etcd_monitor_member_configured == 0)) == 0
+            max by (cluster, member) (etcd_monitor_member_up or last_over_time(etcd_monitor_member_up[1m]) unless etcd_monitor_member_configured == 0) == 0
             unless on (cluster, member) max_over_time(etcd_monitor_member_defrag_inflight[2m]) == 1
           )
           or max by (cluster, member) (etcd_monitor:member_never_reached)

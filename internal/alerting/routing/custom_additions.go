@@ -10,7 +10,7 @@ import (
 )
 
 const copyComment = `# Alertmanager does not fall back to your default receiver after a copy, so this route inherits it.
-# Delete this route if one of yours matches these alerts.`
+# Move it after your own routes, so that it gets only the alerts that they do not take.`
 
 // CustomAdditions returns the additions for a site that has custom routes but no channel: those of Mutes, or of
 // Inhibitions if it has no helper alerts, and the custom routes. It is a function because the methods of Delivery

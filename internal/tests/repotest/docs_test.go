@@ -83,7 +83,8 @@ func TestDocumentsMentionOnlyRealMetricsAndFlags(t *testing.T) {
 	}
 }
 
-var link = regexp.MustCompile(`\]\(([^)#:]*)(?:#([^)]*))?\)`)
+// link does not match the links in message templates.
+var link = regexp.MustCompile(`\]\(([^)#:{]*)(?:#([^)]*))?\)`)
 
 // Links between documents lead to files and sections that exist.
 func TestDocumentsHaveNoBrokenLinks(t *testing.T) {

@@ -416,7 +416,7 @@ groups:
       - alert: EtcdMemberDown
         expr: |-
           (
-            max by («cluster:», member«keep:, LABEL») (etcd_monitor_member_up or (last_over_time(etcd_monitor_member_up[1m]) unless etcd_monitor_member_configured == 0)) == 0
+            max by («cluster:», member«keep:, LABEL») (etcd_monitor_member_up or last_over_time(etcd_monitor_member_up[1m]) unless etcd_monitor_member_configured == 0) == 0
             unless on («cluster:», member«keep:, LABEL») max_over_time(etcd_monitor_member_defrag_inflight[2m]) == 1
           ) or max by («cluster:», member«keep:, LABEL») (etcd_monitor:member_never_reached)
         for: 3m
@@ -1009,8 +1009,8 @@ groups:
           unless on («cluster:», endpoint, file, subject«keep:, LABEL») (
             label_replace(label_join(
               last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[12m])
-              and ignoring (file, subject) last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[90s])
-              unless on («cluster:», endpoint, exported_endpoint, file, subject«keep:, LABEL») last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[90s])
+              and ignoring (file, subject) last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[2m])
+              unless on («cluster:», endpoint, exported_endpoint, file, subject«keep:, LABEL») last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[2m])
             , "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")
             and on («cluster:», endpoint, file, subject«keep:, LABEL») ALERTS{alertname="EtcdCertificateExpiring",alertstate="pending",severity="critical"} offset 10m
             unless on («cluster:», endpoint, file, subject«keep:, LABEL») ALERTS{alertname="EtcdCertificateExpiring",alertstate="firing",severity="critical"}
