@@ -42,6 +42,9 @@ type Analysis struct {
 
 	clientErrors, warnings map[string]*repeatedLine
 
+	etcdAddresses map[string]bool // each host:port that a line has named as etcd's
+	unclaimed     [][]byte        // the latest lines of other programs that have an address and matched no rule
+
 	fatalLine string // the last fatal line from a program other than etcd
 
 	restoring      bool // etcdutl has begun a restore and has not finished it
@@ -59,7 +62,7 @@ type Analysis struct {
 func New(now time.Time) *Analysis {
 	return &Analysis{
 		now: now, groups: requestGroups{byName: map[string]*requestGroup{}}, periods: newPeriods(), problems: problems{},
-		clientErrors: map[string]*repeatedLine{}, warnings: map[string]*repeatedLine{},
+		clientErrors: map[string]*repeatedLine{}, warnings: map[string]*repeatedLine{}, etcdAddresses: map[string]bool{},
 	}
 }
 

@@ -46,6 +46,7 @@ var messageRules = []messageRule{
 	{id: check.MessageTooLarge, generic: true, phrases: []string{"message larger than max"}},
 	{id: check.TooManyOperations, phrases: []string{"too many operations in txn request"}},
 	{id: check.LeaseNotFound, phrases: []string{"requested lease not found"}},
+	{id: check.LeaseNotFound, generic: true, phrases: []string{"lease not found"}}, // Vault has this error too.
 	{id: check.TokenExpired, phrases: []string{"invalid auth token", "revision of auth store is old", "deleted a simple token"}},
 	{
 		id: check.TokenExpired, phrases: []string{"failed to parse a JWT token"},

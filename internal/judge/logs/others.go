@@ -3,6 +3,7 @@ package logs
 import (
 	"bytes"
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
@@ -24,6 +25,10 @@ func (a *Analysis) addOtherLine(line, message []byte) bool {
 		a.fatalLine = quoteLine(message)
 	}
 
+	for _, address := range hostAndPort.FindAllString(string(namedAsEtcd.Find(message)), maxWarnings-len(a.etcdAddresses)) {
+		a.etcdAddresses[address] = true
+	}
+
 	aboutEtcd := mentionsEtcd(line) || hasPrefix(line, "Error: ", "rpc error: ", "grpc: ", "transport: ", "context ", "x509: ", "remote error: ", "tls: ")
 	elsewhere := concernsOtherService(line)
 	ofRestore := a.trackRestore(message)
@@ -38,6 +43,9 @@ func (a *Analysis) addOtherLine(line, message []byte) bool {
 		m = matchGenericRule(message)
 	}
 	if m == nil {
+		if len(message) <= maxUnclaimedBytes && hostAndPort.Match(message) && !elsewhere {
+			a.unclaimed = append(a.unclaimed[max(0, len(a.unclaimed)+1-maxUnclaimedLines):], bytes.Clone(message))
+		}
 		return false
 	}
 	if general && elsewhere {
@@ -49,6 +57,24 @@ func (a *Analysis) addOtherLine(line, message []byte) bool {
 		r.addVariant(line, message)
 	}
 	return true
+}
+
+const maxUnclaimedLines, maxUnclaimedBytes = 4096, 2048
+
+var hostAndPort = lazyregexp.New(`(?:[\d.]{7,}|[A-Za-z][\w.-]*|\[[\da-f:]+\]):\d+\b`)
+
+// namedAsEtcd matches addresses that directly follow etcd's name. One elsewhere in the line may be that of a
+// name server or a kubelet.
+var namedAsEtcd = lazyregexp.New(`(?i)\betcd(?:v?3|[-_ ](?:servers?|endpoints?|cluster|at))*[ =:"]+[^\s"]+`)
+
+// claimLinesByAddress records the failures at addresses that any line, earlier or later, has shown to be etcd's.
+func (a *Analysis) claimLinesByAddress() {
+	isEtcd := func(address string) bool { return a.etcdAddresses[address] }
+	for _, line := range a.unclaimed {
+		if m := cmp.Or(matchRule(line, true), matchGenericRule(line)); m != nil && slices.ContainsFunc(hostAndPort.FindAllString(string(line), -1), isEtcd) {
+			a.countClientError(m, line)
+		}
+	}
 }
 
 func (a *Analysis) countClientError(m *messageRule, line []byte) *repeatedLine {

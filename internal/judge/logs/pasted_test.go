@@ -109,3 +109,51 @@ func TestFirstStartIsNotCountedAsRestart(t *testing.T) {
 		t.Errorf("%d restarts", n)
 	}
 }
+
+func TestAddressThatAnotherLineShowsToBeEtcdIsTreatedAsEtcd(t *testing.T) {
+	reasons := []string{"x509: certificate has expired", "connect: connection refused", "i/o timeout", "something new"}
+	proofs := []string{
+		"F0302 08:15:21.200000 1 s.go:57] Unable to create storage backend: etcd3 at https://%s: context deadline exceeded\n",
+		`I0302 08:15:00.000000 1 flags.go:64] FLAG: --etcd-servers="[https://other:7,https://%s]"` + "\n",
+	}
+	failure := func(address, reason string) string {
+		return fmt.Sprintf("W0302 08:15:01.100000 1 l.go:55] failed to connect to {Addr: %q}. Err: %s\n", address, reason)
+	}
+
+	for _, reason := range reasons {
+		for _, proof := range proofs {
+			want := kinds(explain(t, failure("db:2379", reason)+fmt.Sprintf(proof, "db:2379")))
+			for _, address := range []string{"127.0.0.1:4001", "[::1]:12379", "db.example:400"} {
+				own, shown := failure(address, reason), fmt.Sprintf(proof, address)
+				foreign := failure(address+"1", "x509: certificate signed by unknown authority")
+				for _, logs := range [][]string{{own + foreign + shown}, {shown + foreign + own}, {own, shown}} {
+					if got := kinds(explain(t, logs...)); got != want {
+						t.Errorf("found %q, want %q in:\n%s", got, want, logs)
+					}
+				}
+			}
+		}
+	}
+}
+
+func TestAddressNextToTheWordEtcdIsNotTakenForEtcd(t *testing.T) {
+	for address, mention := range map[string]string{
+		"10.96.0.10:53":  "dial tcp: lookup etcd on 10.96.0.10:53: no such host\n",
+		"10.0.0.1:10250": `Get "https://10.0.0.1:10250/containerLogs/kube-system/etcd-a/etcd": i/o timeout` + "\n",
+	} {
+		other := "failed to reach " + address + ": connection refused\n"
+		if got, want := kinds(explain(t, mention+other)), kinds(explain(t, mention)); got != want {
+			t.Errorf("%s: found %q, want %q", address, got, want)
+		}
+	}
+}
+
+func TestShortLeaseErrorIsRecognisedOnlyForEtcd(t *testing.T) {
+	want := kinds(explain(t, "etcdserver: requested lease not found\n"))
+	if got := kinds(explain(t, "etcd keepalive: lease not found\n")); got != want {
+		t.Errorf("found %q, want %q", got, want)
+	}
+	if got := kinds(explain(t, line(0, "info", "ready to serve client requests", "")+"vault: lease not found\n")); got != "" {
+		t.Errorf("found %q in another service's line", got)
+	}
+}

@@ -91,6 +91,7 @@ type Input struct {
 // Report finishes the analysis and returns the result. It fails if no line came from etcd or concerned etcd,
 // because nothing can be concluded from such input.
 func (a *Analysis) Report() (Report, error) {
+	a.claimLinesByAddress()
 	if a.entryCount == 0 && len(a.clientErrors) == 0 {
 		return Report{}, a.noEtcdLinesError()
 	}
