@@ -158,7 +158,8 @@ func (in *inspection) checkAdvertised() {
 		}
 
 		does := noOutage
-		if s.effect == breaksPeers && !in.hasMoved() { // Peers dial the URL in the member list, which is still this one.
+		isDialled := !in.isJoining() || slices.Contains(in.Settings.InitialCluster()[in.Name()], unserved[0].String())
+		if s.effect == breaksPeers && isDialled && !in.hasMoved() { // Peers dial the URL in the member list, which is still this one.
 			does = breaksPeers
 		}
 		in.addFlaw(AdvertisedNotServed, does, in.fixUnservedURLs(s, unserved),
@@ -293,8 +294,14 @@ func hasCustomInitialCluster(initial host.Setting) bool {
 	return initial.Value.Present() && !initial.Value.Is("default=http://localhost:2380")
 }
 
-// checkInitialCluster validates --initial-cluster in the same way as VerifyBootstrap in etcd's
-// server/config/config.go, which runs only for a member without data.
+// isJoining reports whether the member is about to join an existing cluster. etcd then takes its peer
+// URLs from --initial-cluster, and ignores --initial-advertise-peer-urls.
+func (in *inspection) isJoining() bool {
+	return !in.Data.HasLog && in.Settings.Get(initialClusterStateFlag).Value.Is("existing")
+}
+
+// checkInitialCluster validates --initial-cluster in the same way as VerifyBootstrap and VerifyJoinExisting in etcd's
+// server/config/config.go, which run only for a member without data.
 func (in *inspection) checkInitialCluster() {
 	list, name, own := in.Settings.Get("initial-cluster"), in.Settings.Get("name"), in.Settings.Get("initial-advertise-peer-urls")
 	if !hasCustomInitialCluster(list) || name.Value.Unknown() || own.Value.Unknown() {
@@ -336,7 +343,7 @@ func (in *inspection) checkInitialCluster() {
 	switch {
 	case len(its) == 0:
 		wrong("%v is %s, which is not in %v", name, name.Quoted(), list)
-	case host.MayReplaceDefaultURL(in.Settings, own.Name):
+	case host.MayReplaceDefaultURL(in.Settings, own.Name), in.isJoining():
 	case !slices.Equal(ports(its), ports(advertised)), !named && !slices.Equal(host.URLStrings(its), host.URLStrings(advertised)):
 		wrong("%v lists %s for this member, but %v is %s", list, strings.Join(host.URLStrings(its), ","), own, own.Quoted())
 	}

@@ -8,6 +8,8 @@ import (
 	. "github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
 )
 
+var joins = flags("--initial-cluster-state=existing")
+
 var addressCases = hostCases{
 	check.AddressNotOfHost: {
 		{name: "of another host", given: metricsAt("192.0.2.9:2381"), finds: critical, says: "it has 192.0.2.1"},
@@ -84,6 +86,12 @@ var addressCases = hostCases{
 			given: all(initially("m9="+peerURL), func(s *scene) { s.Data.Unchecked = "permission denied" }),
 		},
 		{name: "another address", given: initially("m1=https://192.0.2.9:2380"), finds: critical, says: "192.0.2.9"},
+		{name: "a joining member may advertise another", given: all(initially("m1=https://192.0.2.9:2380"), joins)},
+		{name: "a joining member needs its name", given: all(initially("m9="+peerURL), joins), finds: critical, says: "which is not in"},
+		{
+			name:  "a joining member is not dialled at what it advertises",
+			given: all(neverStarted, joins, flags("--initial-advertise-peer-urls=https://192.0.2.1:2390")), also: "warning advertised_not_served",
+		},
 		{name: "a name that may have its address", given: initially("m1=https://m1:2380")},
 		{name: "a name with another port", given: initially("m1=https://m1:2379"), finds: critical},
 		{name: "one URL for two", given: initially("m1=" + peerURL + ",m2=" + peerURL), finds: critical, says: "twice"},
