@@ -31,8 +31,7 @@ usage: etcd-monitor ctl [--config.file=FILE] [--cluster=NAME] [--login=monitor] 
   --platform=NAME     Platform that runs the members, used to tailor suggested
                       commands.
   --tls-server-name=NAME
-                      Name to expect in etcd's certificate. etcdctl's own
-                      commands do not support it.
+                      Name to expect in etcd's certificate.
 
 Put these flags before the command. Everything else works as in etcdctl:
 
