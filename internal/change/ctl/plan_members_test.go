@@ -108,3 +108,26 @@ func TestInitialClusterYieldsEachMemberOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestRecoveryWarnsOfLocalPeerURLIfClusterSpansMachines(t *testing.T) {
+	const local, remote = "http://localhost:2380", "http://192.0.2.2:2380"
+	for _, c := range []struct {
+		planned, added string
+		warns          bool
+	}{
+		{local, remote, true},
+		{"http://127.0.0.1:2380", remote, true},
+		{local, "http://localhost:2381", false},
+		{"http://192.0.2.1:2380", remote, false},
+	} {
+		voters, err := parseInitialCluster("a=" + c.planned)
+		etcdtest.OK(t, err)
+		r := recovery.Recovery{Voters: voters, Listed: []cluster.ListedMember{{PeerURLs: []string{local}}, {PeerURLs: []string{c.added}}}}
+
+		q := repairQuorum{target: &target{}}
+		q.checkMembers(t.Context(), platform.Site{}, &r)
+		if warns := strings.Contains(strings.Join(q.notes, "\n"), "Warning:"); warns != c.warns || len(r.Refusals) > 0 {
+			t.Errorf("%+v: notes %q, refusals %q", c, q.notes, r.Refusals)
+		}
+	}
+}

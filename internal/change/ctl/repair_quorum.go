@@ -21,6 +21,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
 const repairQuorumHelp = "Print how to recover a cluster that has lost its quorum permanently. " +
@@ -168,6 +169,13 @@ func (q *repairQuorum) checkMembers(ctx context.Context, site platform.Site, r *
 		r.Steps, r.SiteSteps, r.Restore = []platform.ManualStep{}, nil, nil
 	}
 	q.notes = slices.Concat(q.notes, notes, warnings)
+
+	isLocal := func(m backup.Member) bool { return cluster.AllLocal(m.PeerURLs) }
+	spansMachines := slices.ContainsFunc(r.Listed, func(m cluster.ListedMember) bool { return !cluster.AllLocal(m.PeerURLs) })
+	if i := slices.IndexFunc(r.Voters, isLocal); i >= 0 && spansMachines {
+		q.notes = append(q.notes, q.target.planWarning("this plan keeps the peer URL "+cluster.SafeEndpoint(r.Voters[i].PeerURLs[0])+
+			", which other machines cannot reach, so a voting member there would cost the quorum again. Give another with --initial-cluster."))
+	}
 }
 
 // askPeers warns if peers in this host's settings have a quorum. The steps ask again, and then demand a confirmation.

@@ -58,6 +58,8 @@ type Recovery struct {
 	// operator gave it or no source has one.
 	Voters     []backup.Member `json:"-"`
 	VotersFrom *Source         `json:"-"`
+	// Listed is the member list before the recovery, including the members that never started.
+	Listed []cluster.ListedMember `json:"-"`
 	// Founder is the name of the member that the others join, or "" if all members start with data.
 	Founder string `json:"-"`
 

@@ -22,6 +22,7 @@ func (p *planner) addStep(outline, text string, commands ...string) {
 
 func (p *planner) addSteps() {
 	p.Voters, p.VotersFrom = p.newMembers()
+	p.Listed = p.members()
 	if p.replaysRestoreQuorum() {
 		p.replayInPlace()
 		return

@@ -267,7 +267,7 @@ func (s *Situation) correctURLs(f Finding) []display.Step {
 	switch {
 	case f.ID == ClientURLLocal:
 		return in.replaceLoopback("Set", listenClientURLsFlag, advertiseClientURLsFlag)
-	case f.ID == PeerURLLocal:
+	case f.ID == PeerURLLocal && len(f.unreachablePeers) == 0: // These steps need a quorum.
 		return in.replaceLoopback("Before you add a member on another host, set", listenPeerURLsFlag, advertisePeerURLsFlag, initialClusterFlag)
 	case f.ID == PeerPortClosed && !in.hasMoved() && !s.has(AdvertisedNotServed):
 		if absent := in.absentAddresses(advertisePeerURLsFlag); len(absent) > 0 {

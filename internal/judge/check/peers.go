@@ -124,7 +124,11 @@ func findLocalURLs(s *detectorRun, m *cluster.Member) {
 	}
 
 	remote := len(s.Configured) > 0 && !slices.ContainsFunc(s.Configured, cluster.IsLocal)
-	switch {
+	switch added := slices.IndexFunc(s.Verdict.List, func(other cluster.ListedMember) bool { return keepsOut(listed, other) }); {
+	case added >= 0 && s.Verdict.Voters == cluster.Known(2) && cluster.IsFalse(s.Verdict.HasQuorum): // A third voter would offer another URL.
+		f := s.add(PeerURLLocal, cluster.Warning, m.Label, "Member %s has the peer URL %s, so the added member cannot join from another machine.",
+			m.Label, cluster.SafeEndpoint(listed.PeerURLs[0]))
+		f.unreachablePeers = []string{s.Verdict.LabelOf(s.Verdict.List[added].ID)}
 	case cluster.AllLocal(listed.ClientURLs) && remote:
 		findLocalClientURL(s, m)
 	case cluster.AllLocal(listed.PeerURLs) && !cluster.AllLocal(listed.ClientURLs):
@@ -132,6 +136,12 @@ func findLocalURLs(s *detectorRun, m *cluster.Member) {
 			"No member can join from another machine, and adding a voting member there would lose the quorum. "+
 			"New flags do not change the member list.", m.Label, cluster.SafeEndpoint(listed.PeerURLs[0]))
 	}
+}
+
+// keepsOut reports whether m has only local peer URLs, although a voting member has yet to join from another host.
+func keepsOut(m, added cluster.ListedMember) bool {
+	onSameHost := cluster.AllLocal(added.PeerURLs) || usesSameHostForBoth(cluster.ListedMember{ClientURLs: m.ClientURLs, PeerURLs: added.PeerURLs})
+	return cluster.AllLocal(m.PeerURLs) && len(added.ClientURLs) == 0 && !added.IsLearner && !onSameHost
 }
 
 // findLocalClientURL reports a member that advertises only local client URLs. Call it only for a cluster that
@@ -206,6 +216,12 @@ func openPeerPort(s *Situation, f Finding) []display.Step {
 // condition, because the current URL may work and a wrong URL would cut the member off.
 func updatePeerURL(when string) func(*Situation, Finding) []display.Step {
 	return func(s *Situation, f Finding) []display.Step {
+		if len(f.unreachablePeers) > 0 {
+			return singleStep("Choose a peer URL that other machines can reach, and make this member listen on it. "+
+				"Without a quorum, only a recovery can change the member list. This prints its steps, and changes nothing:",
+				s.ctl("repair quorum --initial-cluster="+display.ShellQuote(f.Member+"=URL")))
+		}
+
 		return singleStep(when+", make this member listen on an address that the others can reach: "+
 			"set it in --listen-peer-urls, --initial-advertise-peer-urls and --initial-cluster, and restart the member. "+
 			"With TLS, its certificate must cover that address. Then update the member list:",

@@ -112,6 +112,10 @@ func TestPlanListsStepsOnceAndInOrder(t *testing.T) {
 			"next handshake",
 		},
 
+		"localhost has cost the quorum": {
+			Of(leaderlessOnLocalhost("http://m1:2379"), Unstarted), []string{"ctl repair quorum --initial-cluster=m1=URL"}, "member update",
+		},
+
 		"a peer URL that may be meant":  {Of(Healthy, Healthy, WithListedURLs("http://m3:2379", "http://other:2380")), []string{"If it has moved", "member update"}, ""},
 		"slow syncs":                    {SlowSyncs(cluster.DigestWALFsync), []string{"iostat", "vmstat"}, ""},
 		"slow syncs of a slow disk":     {SlowSyncs(cluster.DigestWALFsync).WithSlownessCause(0, cause.Disk, "m2", ""), []string{"iostat"}, "vmstat"},

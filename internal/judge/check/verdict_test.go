@@ -58,6 +58,18 @@ func TestConcludeOrdersCausesBeforeSymptoms(t *testing.T) {
 			Of(Leaderless, Unstarted).WithPeerPorts("", noRoute).WithSlownessCause(0, cause.Unknown, "", unknown),
 			"peer_port_closed 2, member_unstarted 2 < peer_port_closed, quorum_lost < member_unstarted, (even_voters)",
 		},
+		"a peer URL on localhost keeps a new member out": {
+			Of(leaderlessOnLocalhost("http://m1:2379"), Unstarted),
+			"peer_url_local m1, member_unstarted 2 < peer_url_local, quorum_lost < member_unstarted, (even_voters)",
+		},
+		"the same with etcd's default client URL": {
+			Of(leaderlessOnLocalhost("http://localhost:2379"), Unstarted),
+			"peer_url_local m1, member_unstarted 2 < peer_url_local, quorum_lost < member_unstarted, (even_voters)",
+		},
+		"localhost does not keep out a member on the same host": {
+			Of(leaderlessOnLocalhost("http://m2:2379"), Unstarted),
+			"member_unstarted 2, quorum_lost < member_unstarted, (even_voters), (peer_url_local m1)",
+		},
 		"a firewall keeps us from all peer ports": {
 			Of(Healthy, Healthy, Leaderless).WithPeerPorts(timeout, timeout, timeout), "partition_suspected m3, no_fault_tolerance < partition_suspected",
 		},
@@ -250,5 +262,12 @@ func expectNoFalseHealth(t *testing.T, h check.Health, v *cluster.Verdict) {
 
 	if healthy := h.State == cluster.Healthy; healthy && !allWell || healthy != (len(h.Reasons()) == 0) {
 		t.Errorf("%s with %s", h.State, outline(h.Findings))
+	}
+}
+
+func leaderlessOnLocalhost(clientURL string) Member {
+	return func(a *cluster.Answer, l *cluster.ListedMember) {
+		Leaderless(a, l)
+		WithListedURLs(clientURL, "http://localhost:2380")(a, l)
 	}
 }
