@@ -44,7 +44,7 @@ func overview() string {
 		if found == "" {
 			found = "its running process only, without the platform"
 		}
-		if p.DataDir == "" || p.Name == Pod || p.Name == Compose {
+		if p.DataDir == "" || InVolume(Site{Name: p.Name}) {
 			dir = "in its volume"
 		}
 		if p.Tested {
@@ -74,8 +74,12 @@ func stepsOf(name Name) string {
 	line("Start", display.Do("", s.Start()...))
 	line("Settings", display.Do(s.Configure()))
 
+	if len(p.Renew) == 1 && p.Name != Kubeadm { // kubeadm keeps its section, whose anchor is published.
+		line("Renew certificates", display.Do("", s.Renew()...))
+	}
+
 	section := func(title, body string) { text += "\n### " + p.Title + ": " + title + "\n\n" + body }
-	if p.Renew != nil {
+	if len(p.Renew) > 1 || p.Name == Kubeadm {
 		section("renew expired certificates", "On each affected machine:\n\n"+codeBlock("", s.Renew()))
 	}
 	switch p.Restore.text {

@@ -53,6 +53,12 @@ func (s Site) Caveat() string {
 // Data returns the data directory.
 func (s Site) Data() string { return cmp.Or(s.DataDir, s.Name.platform().DataDir, DefaultDataDir) }
 
+// InVolume reports whether the data is in a container's volume, at an unknown path on the host.
+func InVolume(s Site) bool { return s.DataDir == "" && (s.Name == Pod || s.Name == Compose) }
+
+// Manages reports whether the platform adds members, writes their settings and issues their certificates.
+func Manages(s Site) bool { return s.Name.platform().Replace.text != "" }
+
 // Configure returns a sentence that tells the user where to set etcd's flags, or "" if that is unknown.
 func (s Site) Configure() string {
 	if s.ConfigFile != "" {

@@ -25,7 +25,7 @@ func renewAutoTLS(s *Situation, f Finding) []display.Step {
 	site, where := s.useSite(), onHostPhrase(f.certMember)
 	if m := s.onThisHost(f.certMember); m != nil && m.Site.DataDir != "" {
 		site.Unit, site.Manifest, site.DataDir = m.Site.Unit, m.Site.Manifest, m.Site.DataDir
-	} else if site.DataDir != "" && f.certMember != "" { // These paths belong to another member, which runs on this host.
+	} else if site.DataDir != "" && f.certMember != "" || platform.InVolume(site) { // The site's paths belong to another etcd.
 		site.Unit, site.Manifest, site.DataDir = "", "", "DATA_DIR"
 		where += ", with its data directory in place of DATA_DIR"
 	}

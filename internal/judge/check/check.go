@@ -104,6 +104,8 @@ const (
 	StableText
 	// AboutLoad marks findings whose steps examine what clients read and write, which requires a quorum.
 	AboutLoad
+	// AboutJoining marks findings whose steps add or remove a member, or change the settings with which it joins.
+	AboutJoining
 )
 
 // Subject is the title of a group of related checks.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
@@ -229,6 +230,11 @@ func (in *inspection) checkCertificate(s listenerSide, chain []*x509.Certificate
 	eitherFile := singleStep("Either file could be the wrong one, so compare " + authority.OnHost + " with the other members' copies first. " +
 		"If they match, install a certificate from that CA at " + file.OnHost + ", with its key.")
 	eitherFile = append(eitherFile, issue...)
+	if platform.Manages(in.Site) {
+		mend = singleStep("Let "+in.Site.Title()+" issue a new certificate, instead of replacing the file by hand.", in.Site.Renew()...)
+		eitherFile = append(singleStep("Compare "+authority.OnHost+" with the other members' copies, and continue only if they match."), mend...)
+	}
+
 	alsoForClient := in.Settings.Get(s.prefix + "client-cert-file").Value.Absent()
 	switch peers := s.effect == breaksPeers; {
 	case in.now.After(leaf.NotAfter):

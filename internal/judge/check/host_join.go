@@ -16,8 +16,7 @@ func (in *inspection) hasOwnSettings() bool { return in != nil && in.SettingsKno
 
 // joinsByHand reports whether in is a stopped member whose platform leaves joining to the operator.
 func (s *Situation) joinsByHand(in *inspection) bool {
-	_, platformReplaces := s.site.Replace()
-	return in.hasOwnSettings() && in.Process == nil && !platformReplaces
+	return in.hasOwnSettings() && in.Process == nil && !platform.Manages(s.site)
 }
 
 // joinAsNewMember returns the steps for a member whose data, if it has any, is of no use in this cluster.

@@ -41,7 +41,8 @@ func (in *inspection) checkDefinition() {
 // editSettingSteps returns a step that tells the user to change a setting and where that setting is defined.
 func (in *inspection) editSettingSteps(s host.Setting, what string) []display.Step {
 	text := what + " in " + s.Origin.String() + "."
-	if file, _ := in.Settings.ConfigFile(); s.Origin.Line == 0 || in.Generated && file.Value.Is(s.Origin.File) {
+	inGeneratedManifest := platform.Manages(in.Site) && s.Origin.File == in.Site.Manifest
+	if file, _ := in.Settings.ConfigFile(); s.Origin.Line == 0 || inGeneratedManifest || in.Generated && file.Value.Is(s.Origin.File) {
 		text = strings.TrimSuffix(what, ",") + "."
 	}
 	if s.Origin.Line == 0 || in.Site.Name != platform.Systemd && in.Site.Name != platform.Debian {

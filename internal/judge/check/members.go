@@ -31,7 +31,7 @@ var (
 var members = subject{name: Members, detectors: []func(*detectorRun){eachMember(findMemberState), eachMember(findLearner)}, checks: []Check{
 	{
 		ID: MemberUnstarted, Meaning: "A member was added but has never joined.", Needs: []Source{ClientAPI},
-		Traits: DecidesHealth | Outage | Connection | StableText, Alert: "EtcdMemberUnstarted",
+		Traits: DecidesHealth | Outage | Connection | StableText | AboutJoining, Alert: "EtcdMemberUnstarted",
 		Explains: slices.Concat(missingVoterEffects, []ID{QuorumUnknown, CauseUnknown}), Steps: startOrRemove,
 	},
 	{

@@ -27,7 +27,7 @@ func preferKeepingData(giveUp func(*Situation, Finding) []display.Step) func(*Si
 		first, steps := "", giveUp(s, f)
 		switch f.ID {
 		case AlreadyBootstrapped:
-			return append(singleStep(checkPathsText+" If the member has just been added, set --initial-cluster-state=existing. "+
+			return append(singleStep(checkPathsText+" If you have just added the member by hand, set --initial-cluster-state=existing. "+
 				"Continue only if its data is lost."), steps...)
 		case LostLog:
 			first = checkPathsText + " Continue only if its data is lost. "

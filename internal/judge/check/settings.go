@@ -50,7 +50,7 @@ var settings = subject{name: Settings, checks: fatalChecks(0, "EtcdMemberDown", 
 			"Durations are numbers: milliseconds for heartbeat-interval and election-timeout, and nanoseconds in place of values such as 5s."),
 	},
 	{
-		ID: InitialClusterWrong, Meaning: "A member's --initial-cluster does not match its name or peer URLs.",
+		ID: InitialClusterWrong, Meaning: "A member's --initial-cluster does not match its name or peer URLs.", Traits: AboutJoining,
 		Steps: fixedStep("List each member once in --initial-cluster. " +
 			"This member's entry must exactly match its --name and --initial-advertise-peer-urls, and the host names must resolve."),
 	},

@@ -139,14 +139,14 @@ var startChecks = subject{name: Start, checks: fatalChecks(0, "EtcdMemberDown", 
 
 	{
 		ID: JoinPeersUnreachable, Meaning: "A new member cannot get the member list from any of its peers.", Runbook: "EtcdMemberUnstarted",
-		Steps: fixedStep("Check that the new member's host can reach the peer URLs in --initial-cluster: "+
+		Traits: AboutJoining, Steps: fixedStep("Check that the new member's host can reach the peer URLs in --initial-cluster: "+
 			"those members must be running, and no firewall may block their peer port. "+
 			"After an EOF or TLS error, the peer's log shows why it closed the connection. "+
 			"Set --initial-cluster-state=new only if no member has ever run. This lists the peer URLs:", showMembers),
 	},
 	{
 		ID: JoinListDiffers, Meaning: "A new member's --initial-cluster differs from the member list.", Runbook: "EtcdMemberUnstarted",
-		Steps: matchMemberList,
+		Traits: AboutJoining, Steps: matchMemberList,
 	},
 	{
 		ID: TooManyLearners, Meaning: "The member list has more learners than a member allows.", Runbook: "EtcdLearnerStuck",
@@ -155,7 +155,7 @@ var startChecks = subject{name: Start, checks: fatalChecks(0, "EtcdMemberDown", 
 	},
 	{
 		ID: DiscoveryFailed, Meaning: "A new member cannot find its peers through DNS or a discovery service.", Runbook: "EtcdMemberUnstarted",
-		Steps: fixedStep("For DNS, check that the SRV records include every member's peer URL. " +
+		Traits: AboutJoining, Steps: fixedStep("For DNS, check that the SRV records include every member's peer URL. " +
 			"For a discovery service, check its address, and use a new token created for the cluster's size. " +
 			"Alternatively, list the members in --initial-cluster."),
 	},

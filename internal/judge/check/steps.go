@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/docs"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -54,6 +55,7 @@ func Advise(findings []Finding, s Situation) []Finding {
 			f.Steps = singleStep("Follow the runbook:", RunbookCommand(name))
 		}
 
+		f.Steps = s.withPlatformProcedure(f)
 		for j := range f.Steps {
 			f.Steps[j].Commands = append([]string{}, f.Steps[j].Commands...)
 		}
@@ -67,6 +69,41 @@ func Advise(findings []Finding, s Situation) []Finding {
 		advised[i] = f
 	}
 	return advised
+}
+
+// withPlatformProcedure returns a finding's steps, adapted to a platform that does part of the work itself. The
+// checks' own steps assume that the operator adds members and issues certificates.
+func (s *Situation) withPlatformProcedure(f Finding) []display.Step {
+	isRancher := s.site.Name == platform.K3s || s.site.Name == platform.RKE2
+	mayBeFull := f.ID == Maintenance || f.ID == AlarmActive && f.Detail == cluster.NoSpace
+	// The end of a long log may show neither the platform nor the alarm, but only k3s's own error.
+	k3sGivesUp := strings.Contains(strings.Join(f.Figures, "\n"), "failed to defragment etcd database: context deadline exceeded")
+	needsCertificate := f.ID.Check().Subject == Certificates && !f.isAutoTLS && (platform.Manages(s.site) || !f.Mismatch())
+
+	switch {
+	case k3sGivesUp, isRancher && mayBeFull:
+		return append(f.Steps, display.Do("k3s and RKE2 defragment the database at each start. If that keeps timing out, "+
+			"stop them and free the space with a plain etcd: "+docs.URL+"platforms.md#k3s-and-rke2-a-full-database"))
+	case f.ID.Has(AboutJoining) && platform.Manages(s.site) && (f.Source != Log || !f.Remark): // A remark in a log is over.
+		return s.letPlatformJoin()
+	case needsCertificate && s.site.Renew() != nil:
+		return append(f.Steps, display.Do(s.useSite().Title()+" issues the members' certificates. To replace one, but not a CA, "+
+			"do this on each affected machine in turn, and restart clients such as the API server:", s.site.Renew()...))
+	}
+	return f.Steps
+}
+
+// letPlatformJoin returns the steps for a member that its platform has failed to add.
+func (s *Situation) letPlatformJoin() []display.Step {
+	look := s.inspectMember(s.site.Title() + " adds members and writes their settings, so do neither by hand. " +
+		"Check that the new member has been started, and that it and the others can reach each other's peer URLs:")
+
+	replace, _ := s.site.Replace()
+	if s.LogAlone { // The procedure discards data, so a log earns only a link.
+		replace = display.Do("See " + docs.URL + "platforms.md#" + string(s.site.Name) + "-replace-a-member")
+	}
+	replace.Text = "If it still does not join, and the other members have a quorum, replace it. " + replace.Text
+	return []display.Step{look, replace}
 }
 
 // lacksQuorum reports whether the cluster is not serving requests, or the given member is cut off from the quorum.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/docs"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -46,8 +47,15 @@ func (d Database) Usage() string {
 // request. etcdutl writes a new file, which etcd could not open if root still owned it. If etcdutl fails, it
 // removes that file itself.
 func ShrinkLearner(d Database, site platform.Site) display.Step {
-	text := d.Usage() + ", and etcd cannot defragment a running learner. The cluster works without the learner. " +
-		"Run this on its host, with its data directory in place of " + site.Data() + ":"
+	text := d.Usage() + ", and etcd cannot defragment a running learner. The cluster works without the learner. "
+	if site.Name == platform.Talos || site.Name == platform.KOps { // Neither can stop etcd alone.
+		return display.Do(text + "Replace it: " + docs.URL + "platforms.md#" + string(site.Name) + "-replace-a-member")
+	}
+
+	if platform.InVolume(site) {
+		site.DataDir = "DATA_DIR"
+	}
+	text += "Run this on its host, with its data directory in place of " + site.Data() + ":"
 
 	needed := d.Status.DBInUse.Or(int64(d.Size))
 	return site.Do(text, func(site platform.Site) []string {
