@@ -256,7 +256,7 @@ dashboard-pictures: ## draw the dashboard images from the recorded scenes (needs
 page-pictures: tools ## take status page screenshots from real data (a quarter of an hour; needs chromium)
 	ETCD_MONITOR_PICTURES=$(CURDIR)/docs $(ALL_TIERS) $(COMPILE) test -vet off -count 1 -timeout 1h -parallel 3 -run '^(TestStatusPageFollowsFailingCluster|TestFleetPageShowsManyClusters)$$' ./internal/run/app
 
-# This runs one package at a time, because recording etcd's metrics needs an idle machine.
+# This runs one package at a time, because recording etcd's metrics starts four busy clusters.
 golden: generate ## generate, then update the files that need real etcd, npm or pinned programs
 	$(UPDATE) -run '$(value RUN)' $(PACKAGES) -- -vet off
 

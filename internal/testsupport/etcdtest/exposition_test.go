@@ -12,7 +12,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	dto "github.com/prometheus/client_model/go"
 
@@ -26,12 +25,29 @@ const snapshotCount = 500 // entries between snapshots
 // runtime and change with the compiler.
 var ofEtcd = regexp.MustCompile(`^(etcd|grpc|os|process)_|^go_sched_gomaxprocs_threads$`)
 
+// byAccident lists the metrics that appear only if a connection happens to break in the middle of a message.
+var byAccident = []string{"etcd_network_peer_received_failures_total", "etcd_network_snapshot_receive_failures"}
+
+// afterEvents lists the metrics that etcd creates in the background, some time after the event that causes them.
+var afterEvents = []string{
+	"etcd_cluster_version",
+	"etcd_network_disconnected_peers_total",
+	"etcd_network_peer_round_trip_time_seconds",
+	"etcd_network_peer_sent_failures_total",
+	"etcd_network_snapshot_receive_inflights_total",
+	"etcd_network_snapshot_receive_success",
+	"etcd_network_snapshot_receive_total_duration_seconds",
+	"etcd_network_snapshot_send_failures",
+	"etcd_network_snapshot_send_inflights_total",
+	"etcd_network_snapshot_send_success",
+	"etcd_network_snapshot_send_total_duration_seconds",
+}
+
 // TestSoakEtcdMetricsMatchGoldenFiles compares the metric names, types and label names that each etcd release
-// exports with the files in internal/tests/ruletest/testdata/exposition. It has to observe a snapshot while it is
-// being sent, which can fail on a busy machine.
+// exports with the files in internal/tests/ruletest/testdata/exposition.
 func TestSoakEtcdMetricsMatchGoldenFiles(t *testing.T) {
 	if !golden.Updating() {
-		suite.Soak(t, "needs an idle machine")
+		suite.Soak(t, "takes minutes")
 	}
 	for _, release := range []string{"3.4", "3.5", "3.6", "3.7"} {
 		t.Run(release, func(t *testing.T) {
@@ -68,7 +84,7 @@ func portable(lines []string) []string {
 }
 
 // eventful triggers the events after which some series first appear, and
-// returns everything that the members exported.
+// returns everything that the running members exported.
 func eventful(t *testing.T, release string) []string {
 	t.Helper()
 	o := Options{
@@ -82,53 +98,63 @@ func eventful(t *testing.T, release string) []string {
 	status, err := c.Member(0).Status(t.Context())
 	OK(t, err)
 	seen := map[string]bool{"# etcd " + status.Version: true}
-	leader, follower := leaderAndFollower(t, c)
-	failSnapshot(t, c, leader, follower)
-	Eventually(t, limit, "round trips between peers are exported", func() bool {
-		note(t, c, seen)
-		return slices.Contains(slices.Collect(maps.Keys(seen)), "etcd_network_peer_round_trip_time_seconds histogram To")
-	})
+
+	_, follower := leaderAndFollower(t, c)
+	failSnapshot(t, c, follower)
+	Eventually(t, limit, "the follower is back", func() bool { return follows(t.Context(), c.Member(follower)) })
+	for _, name := range afterEvents {
+		Eventually(t, limit, name+" is exported", func() bool { return anyExports(t, c, name) })
+	}
+	note(t, c, seen)
+
+	// A member that has just installed a snapshot may reject writes as "too many requests".
 	OK(t, c.Member(follower).Kill())
-	Eventually(t, limit, "failures to send to the dead member", func() bool {
-		n, err := c.Member(leader).Metric(t.Context(), "etcd_network_peer_sent_failures_total", nil)
-		return err == nil && n > 0
-	})
+	_, err = c.WaitLeader(t.Context())
+	OK(t, err)
 	OK(t, c.RaiseNoSpace(t.Context()))
 	note(t, c, seen)
 	return slices.Sorted(maps.Keys(seen))
 }
 
-// failSnapshot disconnects a follower until the leader no longer has the log
-// entries it needs, and again while the leader sends it a snapshot instead.
-func failSnapshot(t *testing.T, c *Cluster, leader, follower int) {
+// failSnapshot makes a follower need a snapshot, and keeps its peer port closed until sending one has failed.
+// The follower still reaches the leader, which thus learns how far behind it is.
+func failSnapshot(t *testing.T, c *Cluster, follower int) {
 	t.Helper()
-	OK(t, c.Isolate(follower, Cut))
-	outrun(t, c, leader)
-	c.Heal()
-	sends := func(what string) func() bool {
-		return func() bool {
-			n, err := c.Member(leader).Metric(t.Context(), "etcd_network_snapshot_send_"+what, nil)
-			return err == nil && n > 0
+	m := c.Member(follower)
+	failed := func() bool { return anyExports(t, c, "etcd_network_snapshot_send_failures") }
+
+	// etcd shortens its log in the background, so the follower may catch up without a snapshot.
+	for range 3 {
+		OK(t, c.Isolate(follower, Cut))
+		OK(t, m.peerLink.shut())
+		outrun(t, c, (follower+1)%len(c.Members()))
+		c.Heal()
+		Eventually(t, limit, "a snapshot fails, or is not needed", func() bool { return failed() || follows(t.Context(), m) })
+		OK(t, m.peerLink.reopen())
+		if failed() {
+			return
 		}
 	}
-	OK(t, c.Delay(300*time.Millisecond)) // so that there is time to see it
-	Eventually(t, limit, "a snapshot on its way", sends("inflights_total"))
-	OK(t, c.Isolate(follower, Cut))
-	Eventually(t, limit, "a snapshot that did not arrive", sends("failures"))
-	c.Heal()
-	Eventually(t, limit, "the follower is back", func() bool { return follows(t.Context(), c.Member(follower)) })
+	t.Fatal("the follower never needed a snapshot")
 }
 
-// outrun writes more entries than a leader keeps for followers that are behind.
-func outrun(t *testing.T, c *Cluster, leader int) {
+// outrun writes more entries through a member than a leader keeps for followers that are behind.
+func outrun(t *testing.T, c *Cluster, member int) {
 	t.Helper()
 	const kept, writers = 5000 + snapshotCount, 50
-	cl := c.Client(t, c.Member(leader).Endpoint())
+	cl := c.Client(t, c.Member(member).Endpoint())
+	ctx, cancel := contextFor(t, 3*limit)
+	defer cancel()
+
 	var wg sync.WaitGroup
 	for range writers {
 		wg.Go(func() {
-			for range (kept + snapshotCount) / writers {
-				if _, err := cl.Put(t.Context(), "entry", ""); err != nil {
+			for left := (kept + snapshotCount) / writers; left > 0; {
+				// A busy machine can cause an election, which fails the pending writes.
+				switch _, err := cl.Put(ctx, "entry", ""); {
+				case err == nil:
+					left--
+				case ctx.Err() != nil:
 					t.Error(err)
 					return
 				}
@@ -136,6 +162,15 @@ func outrun(t *testing.T, c *Cluster, leader int) {
 		})
 	}
 	wg.Wait()
+}
+
+// anyExports reports whether a member exports the metric. It asks all of them because the leader may change: on
+// etcd 3.4, a member that returns from isolation forces an election.
+func anyExports(t *testing.T, c *Cluster, name string) bool {
+	return slices.ContainsFunc(c.Members(), func(m *Member) bool {
+		families, err := m.metrics(t.Context(), name)
+		return err == nil && len(families) > 0
+	})
 }
 
 // note adds the metrics that the running members export.
@@ -148,7 +183,7 @@ func note(t *testing.T, c *Cluster, seen map[string]bool) {
 		families, err := m.metrics(context.WithoutCancel(t.Context()), "")
 		OK(t, err)
 		for name, f := range families {
-			if ofEtcd.MatchString(name) {
+			if ofEtcd.MatchString(name) && !slices.Contains(byAccident, name) {
 				seen[line(f)] = true
 			}
 		}
