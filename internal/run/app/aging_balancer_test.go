@@ -39,6 +39,38 @@ func TestMemberThatStopsAfterWrongDNSAnswerIsDown(t *testing.T) {
 	})
 }
 
+// Only the stopped member could show that the address is its own again. Until then, it counts as a load balancer.
+func TestStoppedMemberWhoseNameLedToSeveralIsJudgedByLeader(t *testing.T) {
+	t.Parallel()
+	for name, hasPeerMetrics := range map[string]bool{"down with its metrics": true, "unknown without them": false} {
+		t.Run(name, func(t *testing.T) {
+			simulated.Run(t, func(t *testing.T) {
+				w := newWorld(t, worldLayout{}, suite.Random(t))
+				if hasPeerMetrics {
+					w.etcd.reportPeers()
+				}
+				w.skip(time.Minute)
+				w.etcd.stop(1)
+				mend := w.misdirect(w.endpointOf(1), w.etcd.urls...)
+				w.skip(3 * time.Minute)
+				mend()
+				w.skip(catchesUpAfter)
+
+				const memberUp = "etcd_monitor_member_up{member=fake-1}"
+				if up, known := w.old.scrape("10")[memberUp]; known != hasPeerMetrics || up != 0 {
+					t.Errorf("member_up of the stopped member is %v (known: %t)", up, known)
+				}
+
+				w.etcd.start(1)
+				w.skip(agreesAfter)
+				if w.old.scrape("10")[memberUp] != 1 {
+					t.Error("the member is not up after its return")
+				}
+			})
+		})
+	}
+}
+
 func TestMembersAreNotDownAfterMovingBehindLoadBalancer(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {

@@ -25,6 +25,8 @@ type worldCluster struct {
 	addLearner  func() (url string, remove func())
 	// startStranger starts a member of another cluster.
 	startStranger func() (url string)
+	// reportPeers makes a fake cluster serve the metrics about peers, which real etcd always does.
+	reportPeers func()
 }
 
 func serverCertificate(t *testing.T, ca *etcdtest.CA, notAfter time.Time) etcdtest.KeyPair {
@@ -76,6 +78,7 @@ func fakeWorldCluster(t *testing.T, layout worldLayout) worldCluster {
 	return worldCluster{
 		urls: f.Endpoints()[:worldVoters], ca: ca, start: start, setPassword: logins.SetPassword, permit: logins.Permit,
 		startStranger: func() string { return startStranger(t, layout, ca) },
+		reportPeers:   f.ReportPeers,
 		certify:       func(member int, notAfter time.Time) { certifyFake(t, f.Server(member), ca, notAfter) },
 		stop: func(member int) {
 			stopped[member] = true

@@ -210,11 +210,21 @@ func (w *world) missingKnowledge(old, fresh sample) (problems []string) {
 	}
 
 	for series := range fresh {
-		if _, has := old[series]; !has && knowledgeSeries.MatchString(series) {
+		if _, has := old[series]; !has && knowledgeSeries.MatchString(series) && !w.unknownOnPurpose(series, old, fresh) {
 			problems = append(problems, "lacks "+series)
 		}
 	}
 	return problems
+}
+
+// unknownOnPurpose reports whether the series is the state of a stopped member that the old exporter rightly calls
+// unknown. An address that has led to several members counts as a load balancer, whose failures belong to no member,
+// until its own member responds again. The leader's metrics would settle it, but these fakes report no peers.
+func (w *world) unknownOnPurpose(series string, old, fresh sample) bool {
+	member, isState := strings.CutPrefix(series, "member_up{member=")
+	finding := "cluster_finding{code=member_unknown,member=" + strings.TrimSuffix(member, "}") + ",severity=unknown}"
+	sawBalancer := old["cluster_blind_spot{subject=members,member=,reason=proxy}"] == 1 && w.addressing != byBalancer
+	return !w.real && isState && fresh[series] == 0 && sawBalancer && old[finding] == 1
 }
 
 func (w *world) takesBalancerForMember(state sample) bool {
