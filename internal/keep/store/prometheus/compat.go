@@ -4,13 +4,17 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
 	"net/http"
+	"net/url"
+	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
-	"github.com/prometheus/client_golang/api"
 	"github.com/prometheus/common/model"
 )
 
@@ -22,8 +26,8 @@ const (
 	downsampledAfter = 40 * time.Hour
 )
 
-// compatClient adapts queries to Prometheus-compatible servers and records whether any response
-// was partial.
+// compatClient sends the queries of one read to a Prometheus-compatible server, and records whether any response
+// was partial. client_golang's client is not used, because its JSON library would cost every exporter a megabyte.
 //
 // By default, Thanos reads only raw points, which is slow for a year and returns nothing once they
 // have been deleted. So max_source_resolution is set to allow downsampled data with at least two
@@ -37,48 +41,88 @@ const (
 // skips a store whose health check failed, unless its endpoint is strict. Mimir with one tenant
 // returns an error instead.
 type compatClient struct {
-	api.Client
-
-	rejectsExtraParams *atomic.Bool // points to the Reader's field of the same name
-	resolution         time.Duration
+	reader     *Reader
+	resolution time.Duration
 
 	mu            sync.Mutex // guards partialReason
 	partialReason string     // why data is missing; "" if all responses were complete
 }
 
-// Do implements api.Client.
-func (a *compatClient) Do(ctx context.Context, r *http.Request) (*http.Response, []byte, error) {
-	if a.resolution < fineResolution || a.rejectsExtraParams.Load() {
-		return a.checkPartial(a.Client.Do(ctx, r))
+// response is the envelope of Prometheus' HTTP API.
+type response struct {
+	Status, ErrorType, Error string
+	Warnings                 []string
+	IsPartial                bool
+	Data                     struct {
+		ResultType model.ValueType
+		Result     json.RawMessage
 	}
-	extended := r.Clone(ctx)
-	if r.GetBody != nil {
-		extended.Body, _ = r.GetBody() // the body is a string, so this cannot fail
-	}
-	parameters := r.URL.Query()
-	parameters.Set("max_source_resolution", model.Duration(a.resolution.Truncate(time.Second)).String())
-	extended.URL.RawQuery = parameters.Encode()
-	resp, body, err := a.checkPartial(a.Client.Do(ctx, extended))
-	if err != nil || resp.StatusCode != http.StatusBadRequest {
-		return resp, body, err
-	}
-	resp, body, err = a.checkPartial(a.Client.Do(ctx, r))
-	if err == nil && resp.StatusCode == http.StatusOK {
-		a.rejectsExtraParams.Store(true)
-	}
-	return resp, body, err
 }
 
-// checkPartial records whether a response is partial and passes it through. It ignores PromQL's own warnings,
-// which concern the query rather than the data.
-func (a *compatClient) checkPartial(resp *http.Response, body []byte, err error) (*http.Response, []byte, error) {
-	var answer struct {
-		Warnings  []string `json:"warnings"`
-		IsPartial bool     `json:"isPartial"`
+var errResultType = errors.New("the query returned an unexpected result type")
+
+// query sends a query to the endpoint query or query_range, and decodes its result into a vector or a matrix.
+func (a *compatClient) query(ctx context.Context, endpoint string, form url.Values, result model.Value) error {
+	extended := maps.Clone(form)
+	if a.resolution >= fineResolution && !a.reader.rejectsExtraParams.Load() {
+		extended.Set("max_source_resolution", model.Duration(a.resolution.Truncate(time.Second)).String())
 	}
-	if err != nil || json.Unmarshal(body, &answer) != nil { // the caller reports it
-		return resp, body, err
+
+	status, body, err := a.send(ctx, http.MethodPost, endpoint, extended)
+	if status == http.StatusBadRequest && len(extended) > len(form) {
+		status, body, err = a.send(ctx, http.MethodPost, endpoint, form)
+		a.reader.rejectsExtraParams.CompareAndSwap(false, status == http.StatusOK)
 	}
+	if err != nil {
+		return err
+	}
+
+	var answer response
+	switch err := json.Unmarshal(body, &answer); {
+	case answer.Status == "error":
+		return fmt.Errorf("%s: %s", answer.ErrorType, answer.Error)
+	case status != http.StatusOK:
+		return fmt.Errorf("the server returned %d %s", status, http.StatusText(status))
+	case err != nil:
+		return fmt.Errorf("decode the response: %w", err)
+	case answer.Data.ResultType != result.Type():
+		return errResultType
+	}
+
+	a.recordPartial(&answer)
+	return json.Unmarshal(answer.Data.Result, result)
+}
+
+// send returns the status and the body of the response. Some proxies allow only GET, so it falls back to that.
+func (a *compatClient) send(ctx context.Context, method, endpoint string, form url.Values) (int, []byte, error) {
+	target, content := a.reader.url.JoinPath("api/v1", endpoint), form.Encode()
+	if method == http.MethodGet {
+		target.RawQuery, content = content, ""
+	}
+
+	req, err := http.NewRequestWithContext(ctx, method, target.String(), strings.NewReader(content))
+	if err != nil {
+		return 0, nil, err
+	}
+	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	req.Header["Idempotency-Key"] = nil // net/http then repeats a request whose idle connection was closed.
+
+	resp, err := a.reader.client.Do(req)
+	if err != nil {
+		return 0, nil, err
+	}
+	defer resp.Body.Close()
+
+	rejectsMethod := slices.Contains([]int{http.StatusForbidden, http.StatusMethodNotAllowed, http.StatusNotImplemented}, resp.StatusCode)
+	if rejectsMethod && method == http.MethodPost {
+		return a.send(ctx, http.MethodGet, endpoint, form)
+	}
+	body, err := io.ReadAll(resp.Body)
+	return resp.StatusCode, body, err
+}
+
+// recordPartial ignores PromQL's own warnings, which concern the query rather than the data.
+func (a *compatClient) recordPartial(answer *response) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, w := range answer.Warnings {
@@ -89,5 +133,4 @@ func (a *compatClient) checkPartial(resp *http.Response, body []byte, err error)
 	if answer.IsPartial {
 		a.partialReason = cmp.Or(a.partialReason, "isPartial")
 	}
-	return resp, body, err
 }

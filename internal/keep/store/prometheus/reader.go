@@ -13,6 +13,7 @@ import (
 	"maps"
 	"math"
 	"net/http"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,8 +21,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/prometheus/client_golang/api"
-	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
 	"github.com/prometheus/common/model"
 	"golang.org/x/time/rate"
 
@@ -44,11 +43,10 @@ const (
 	oneScrapeWindow, rateWindow = 130 * time.Second, 5 * time.Minute
 )
 
-var errResultType = errors.New("the query returned an unexpected result type")
-
 // Reader builds a store.Past from Prometheus queries. It is safe for concurrent use.
 type Reader struct {
-	client             api.Client
+	client             *http.Client
+	url                *url.URL
 	naming             *config.Naming
 	log                *slog.Logger
 	rejectsExtraParams atomic.Bool // the server rejects parameters that Prometheus does not have
@@ -69,11 +67,13 @@ func New(c config.Prometheus, naming *config.Naming, log *slog.Logger) (*Reader,
 		}
 		transport.TLSClientConfig = &tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS12}
 	}
-	client, err := api.NewClient(api.Config{Address: c.URL, Client: webclient.New(authTransport{c, transport}, queryTimeout, maxResponseSize)})
+	address, err := url.Parse(c.URL)
 	if err != nil {
 		return nil, err
 	}
-	return &Reader{client: client, naming: naming, log: log, partialLog: rate.Sometimes{Interval: time.Hour}}, nil
+
+	client := webclient.New(authTransport{c, transport}, queryTimeout, maxResponseSize)
+	return &Reader{client: client, url: address, naming: naming, log: log, partialLog: rate.Sometimes{Interval: time.Hour}}, nil
 }
 
 // authTransport adds the credentials to requests.
@@ -209,12 +209,9 @@ func (r *Reader) Past(ctx context.Context, s store.Span) (store.Past, error) {
 func (r *Reader) read(ctx context.Context, s store.Span, step time.Duration) (store.Past, error) {
 	s = s.InWholeSteps(step)
 	past := store.Past{Source: "prometheus", Step: step, Until: s.From}
-	// Prometheus timestamps each value with the end of its step.
-	span := v1.Range{Start: s.From.Add(step), End: s.To, Step: step}
 
-	server := &compatClient{Client: r.client, rejectsExtraParams: &r.rejectsExtraParams, resolution: step / 2}
-	prometheus, selector := v1.NewAPI(server), r.naming.Selector(s.Cluster)
-	ids, err := queryMemberIDs(ctx, prometheus, selector, s, &past)
+	server, selector := &compatClient{reader: r, resolution: step / 2}, r.naming.Selector(s.Cluster)
+	ids, err := queryMemberIDs(ctx, server, selector, s, &past)
 	if err != nil {
 		return store.Past{}, err
 	}
@@ -222,14 +219,16 @@ func (r *Reader) read(ctx context.Context, s store.Span, step time.Duration) (st
 	var mu sync.Mutex // guards rows and errs
 	rows, errs := map[rowKey]*store.Row{}, []error(nil)
 	fetch := func(metric store.Metric, name string) {
-		value, _, _, err := prometheus.QueryRange(ctx, buildQuery(metric, name, selector, s, step), span)
+		// Prometheus timestamps each value with the end of its step.
+		var matrix model.Matrix
+		err := server.query(ctx, "query_range", url.Values{
+			"query": {buildQuery(metric, name, selector, s, step)},
+			"start": {unixTime(s.From.Add(step))}, "end": {unixTime(s.To)}, "step": {fmt.Sprint(int64(step.Seconds()))},
+		}, &matrix)
+
 		mu.Lock()
 		defer mu.Unlock()
-		matrix, ok := value.(model.Matrix)
-		if err != nil || !ok {
-			errs = append(errs, cmp.Or(err, errResultType))
-			return
-		}
+		errs = append(errs, err)
 		for _, series := range matrix {
 			id, known := ids[string(series.Metric["member"])]
 			if !known && series.Metric["member"] != "" {
@@ -262,6 +261,8 @@ func (r *Reader) read(ctx context.Context, s store.Span, step time.Duration) (st
 	}
 	return past, nil
 }
+
+func unixTime(t time.Time) string { return strconv.FormatInt(t.Unix(), 10) }
 
 // rowKey identifies a row in the result.
 type rowKey struct {
@@ -296,20 +297,17 @@ func sortedRows(rows map[rowKey]*store.Row) []store.Row {
 
 // queryMemberIDs returns the IDs of all members that the cluster had during the span, keyed by label. It also sets
 // past.Labels.
-func queryMemberIDs(ctx context.Context, prometheus v1.API, selector string, s store.Span, past *store.Past) (map[string]cluster.ID, error) {
+func queryMemberIDs(ctx context.Context, server *compatClient, selector string, s store.Span, past *store.Past) (map[string]cluster.ID, error) {
 	length := model.Duration(s.To.Sub(s.From))
 	const info = "group by (member, member_id) (last_over_time(etcd_monitor_member_info%s[%s] offset 1ms))"
-	value, _, _, err := prometheus.Query(ctx, fmt.Sprintf(info, selector, length), s.To)
+	var vector model.Vector
+	err := server.query(ctx, "query", url.Values{"query": {fmt.Sprintf(info, selector, length)}, "time": {unixTime(s.To)}}, &vector)
 	if err != nil {
 		return nil, err
 	}
 
 	ids := map[string]cluster.ID{}
 	past.Labels = map[cluster.ID]string{}
-	vector, ok := value.(model.Vector)
-	if !ok {
-		return nil, errResultType
-	}
 	for _, sample := range vector {
 		id, err := strconv.ParseUint(string(sample.Metric["member_id"]), 16, 64)
 		if err != nil || id == 0 {
