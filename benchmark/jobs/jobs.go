@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
@@ -250,6 +251,7 @@ func (b *Runner) begin(c config.Cluster, startedBy string, cfg benchmark.Config)
 	b.running.Go(func() {
 		defer close(r.ended)
 		defer r.cancel()
+		defer background.UseAllProcessors()()
 		report, err := b.run(ctx, cfg)
 		report = report.Conclude(ctx, err)
 		b.end(r, report)

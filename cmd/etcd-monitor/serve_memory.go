@@ -14,14 +14,14 @@ import (
 )
 
 const (
-	// These are the two GOGC values that tuneGC switches between.
-	defaultGCPercent, lowGCPercent = 100, 55
+	// These are the two GOGC values that tuneRuntime switches between.
+	defaultGCPercent, lowGCPercent = 100, 35
 	// smallHeapBytes is the largest live heap, in bytes, for which frequent garbage collection is still cheap.
 	smallHeapBytes = 8 << 20
 	// maxIdleAllocation is how many bytes the exporter may allocate per heapInterval and still count as idle. It
 	// is enough for a few scrapes.
 	maxIdleAllocation = 8 << 20
-	// heapInterval is how often tuneGC re-evaluates the GC percentage.
+	// heapInterval is how often tuneRuntime re-evaluates the settings.
 	heapInterval = 2 * time.Second
 )
 
@@ -29,7 +29,7 @@ const (
 // commands in one process.
 var ownsProcess bool
 
-// reduceMemoryUse tunes the Go runtime to use less memory while the heap is small. GC tuning stops when ctx is
+// reduceMemoryUse tunes the Go runtime to use less memory while the heap is small. The tuning stops when ctx is
 // cancelled.
 func reduceMemoryUse(ctx context.Context, servesProfiles bool) {
 	// Free the cache that the table library allocates at startup. Only the ctl command uses that library.
@@ -38,7 +38,7 @@ func reduceMemoryUse(ctx context.Context, servesProfiles bool) {
 		runtime.MemProfileRate = 0
 	}
 
-	go tuneGC(ctx, readHeap, debug.SetGCPercent)
+	go tuneRuntime(ctx, readHeap, debug.SetGCPercent, background.LimitProcessors)
 }
 
 // heapUsage is a sample of heap statistics, in bytes.
@@ -53,20 +53,22 @@ func readHeap() heapUsage {
 	return heapUsage{live: samples[0].Value.Uint64(), allocated: samples[1].Value.Uint64()}
 }
 
-// tuneGC periodically adjusts the GC percentage until ctx is cancelled. It does nothing if the user has set
-// GOGC. Setting GOMEMLIMIT does not disable the tuning, because GOMEMLIMIT is only an upper limit.
-func tuneGC(ctx context.Context, read func() heapUsage, setPercent func(int) int) {
-	if os.Getenv("GOGC") != "" {
-		return
-	}
-
-	current, before := defaultGCPercent, read()
+// tuneRuntime saves memory while the heap is small and the exporter is idle, because that then costs little CPU
+// time. It runs until ctx is cancelled. An explicit GOGC is respected. GOMEMLIMIT does not disable the tuning,
+// because it is only an upper limit.
+func tuneRuntime(ctx context.Context, read func() heapUsage, setPercent func(int) int, limitProcessors func(bool)) {
+	saving, before := false, read()
 	for ctx.Err() == nil {
 		now := read()
-		// Set the percentage only if it has changed, because doing so causes a stop-the-world pause.
-		if wanted := gcPercent(before, now); wanted != current {
-			setPercent(wanted)
-			current = wanted
+		isIdle := now.allocated-before.allocated <= maxIdleAllocation
+
+		// Change the settings only when needed, because doing so causes a stop-the-world pause.
+		if wanted := isIdle && now.live <= smallHeapBytes; wanted != saving {
+			saving = wanted
+			limitProcessors(saving)
+			if os.Getenv("GOGC") == "" {
+				setPercent(gcPercent(saving))
+			}
 		}
 
 		before = now
@@ -74,11 +76,8 @@ func tuneGC(ctx context.Context, read func() heapUsage, setPercent func(int) int
 	}
 }
 
-// gcPercent returns a low GC percentage while the heap is small and the exporter is idle, because extra
-// collections then cost little CPU time. Otherwise it returns Go's default.
-func gcPercent(before, now heapUsage) int {
-	idle := now.allocated-before.allocated <= maxIdleAllocation
-	if idle && now.live <= smallHeapBytes {
+func gcPercent(saving bool) int {
+	if saving {
 		return lowGCPercent
 	}
 	return defaultGCPercent

@@ -15,10 +15,10 @@ func TestGCPercentAdaptsToHeapUsage(t *testing.T) {
 		spell       heapUsage // the live heap and the allocations per interval, in the second of three minutes
 		want        []int
 	}{
-		"three members":  {spell: heapUsage{live: small, allocated: quiet}, want: []int{55}},
-		"unit and chart": {limit: "230MiB", spell: heapUsage{live: small, allocated: quiet}, want: []int{55}},
-		"a fleet":        {spell: heapUsage{live: large, allocated: quiet}, want: []int{55, 100, 55}},
-		"a benchmark":    {spell: heapUsage{live: small, allocated: busy}, want: []int{55, 100, 55}},
+		"three members":  {spell: heapUsage{live: small, allocated: quiet}, want: []int{35}},
+		"unit and chart": {limit: "230MiB", spell: heapUsage{live: small, allocated: quiet}, want: []int{35}},
+		"a fleet":        {spell: heapUsage{live: large, allocated: quiet}, want: []int{35, 100, 35}},
+		"a benchmark":    {spell: heapUsage{live: small, allocated: busy}, want: []int{35, 100, 35}},
 		"GOGC wins":      {gogc: "100", spell: heapUsage{live: large, allocated: busy}},
 	} {
 		t.Setenv("GOGC", tc.gogc)
@@ -38,10 +38,14 @@ func TestGCPercentAdaptsToHeapUsage(t *testing.T) {
 			}
 
 			var got []int
-			tuneGC(ctx, read, func(percent int) int {
+			var limits []bool
+			tuneRuntime(ctx, read, func(percent int) int {
 				got = append(got, percent)
 				return 0
-			})
+			}, func(limit bool) { limits = append(limits, limit) })
+			if busy := tc.spell != (heapUsage{live: small, allocated: quiet}); !limits[0] || slices.Contains(limits, false) != busy {
+				t.Errorf("%s: processors limited: %v", name, limits)
+			}
 			if !slices.Equal(got, tc.want) {
 				t.Errorf("%s: percentages %v, want %v", name, got, tc.want)
 			}
