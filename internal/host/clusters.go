@@ -184,7 +184,7 @@ func (h *Host) clusterConfig(c config.Cluster) config.Cluster {
 	lead := h.Members[0]
 	var endpoints, metrics []string
 	for _, m := range h.Members {
-		endpoints, metrics = appendUnique(endpoints, m.Connection.Endpoint), appendUnique(metrics, m.Connection.MetricsURL)
+		endpoints, metrics = AppendUnique(endpoints, m.Connection.Endpoint), AppendUnique(metrics, m.Connection.MetricsURL)
 		c = m.withAliases(c)
 		if lead.Process == nil && m.Process != nil {
 			lead = m
@@ -193,7 +193,7 @@ func (h *Host) clusterConfig(c config.Cluster) config.Cluster {
 	if peers := lead.peerEndpoints(); lead.Process == nil && len(peers) > 0 {
 		// For the stopped member, use its advertised client URLs, which the member list also contains. A
 		// failure there shows that the member is down and not merely unreachable.
-		endpoints = appendUnique(nil, slices.Concat(URLStrings(lead.Settings.URLs("advertise-client-urls")), endpoints[min(len(endpoints), 1):], peers)...)
+		endpoints = AppendUnique(nil, slices.Concat(URLStrings(lead.Settings.URLs("advertise-client-urls")), endpoints[min(len(endpoints), 1):], peers)...)
 	}
 
 	if !lead.GetsLogin() {
@@ -234,7 +234,7 @@ func (m *Member) withAliases(c config.Cluster) config.Cluster {
 	}
 
 	byName := strings.Replace(m.Connection.Endpoint, "//127.0.0.1:", "//localhost:", 1) // The default endpoint is spelled so.
-	for _, local := range appendUnique(nil, m.Connection.Endpoint, byName, m.Connection.MetricsURL) {
+	for _, local := range AppendUnique(nil, m.Connection.Endpoint, byName, m.Connection.MetricsURL) {
 		c = config.WithAlias(c, local, advertised[i].String())
 	}
 	return c
@@ -277,7 +277,7 @@ func (m *Member) peerEndpoints() (endpoints []string) {
 	stored, known := m.Data.Stored.Get()
 	for _, other := range stored.Members {
 		if other.ID != stored.ID && other.Name != m.Settings.Value("name") {
-			endpoints = appendUnique(endpoints, ClientEndpoint(other.ClientURLs)...)
+			endpoints = AppendUnique(endpoints, ClientEndpoint(other.ClientURLs)...)
 		}
 	}
 
@@ -292,13 +292,14 @@ func (m *Member) peerEndpoints() (endpoints []string) {
 		u, err := ParseURL(initial[name][0])
 		if err == nil && len(initial) > 1 && name != m.Settings.Value("name") && !slices.Contains(here, u) {
 			guess := URL{Scheme: own.Scheme, Host: u.Host, Port: own.Port}
-			endpoints = appendUnique(endpoints, ClientEndpoint([]string{guess.String()})...)
+			endpoints = AppendUnique(endpoints, ClientEndpoint([]string{guess.String()})...)
 		}
 	}
 	return endpoints
 }
 
-func appendUnique(all []string, more ...string) []string {
+// AppendUnique appends the texts that are not empty, and not in the list yet.
+func AppendUnique(all []string, more ...string) []string {
 	for _, text := range more {
 		if text != "" && !slices.Contains(all, text) {
 			all = append(all, text)

@@ -22,7 +22,7 @@ read_arguments() { # sudo clears the environment, so values are arguments. $1 li
   for argument; do
     setting=
     [ "$argument" != --yes ] || setting=CONFIRMED=yes
-    for name in $required QUORUM_IS_LOST; do
+    for name in $required QUORUM_IS_LOST MACHINE_IS_RIGHT; do
       case $argument in "$name"=?*) setting=$argument ;; esac
     done
     [ -n "$setting" ] || refuse "This script does not take the argument $argument."

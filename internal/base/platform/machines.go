@@ -35,6 +35,9 @@ type Machines struct {
 	// KeepsData is true if the plan continues with a member's data. That data then outweighs an address, because
 	// it may have been carried to another machine.
 	KeepsData bool
+	// PlanID lets the operator overrule a doubtful refusal, for that plan. It is "" if the step needs its member's
+	// data, which no confirmation can replace.
+	PlanID string
 }
 
 // Require returns script lines that fail if more speaks for the machine being another member's than its own. The
@@ -49,8 +52,8 @@ func (m Machines) Require() []string {
 	if slices.ContainsFunc(peerHosts(slices.Concat(m.Own, m.Others)...), isLoopback) { // Every machine has such an address.
 		hosts = func(...Resident) []string { return nil }
 	}
-	evidence := func(members ...Resident) []string {
-		return []string{encodeIDs(idsOf(members)...), strings.Join(hosts(members...), " ")}
+	evidence := func(name string, members ...Resident) []string {
+		return []string{name, encodeIDs(idsOf(members)...), strings.Join(hosts(members...), " ")}
 	}
 
 	dataWeight := "1"
@@ -58,18 +61,15 @@ func (m Machines) Require() []string {
 		dataWeight = "2"
 	}
 
-	lines := []string{Call(requireMachine, append([]string{m.DataDir, dataWeight}, evidence(m.Own...)...)...)}
-	for _, other := range m.Others {
-		refusal := "This is the machine of " + other.Name + ". Run this step only on " + m.Where + ". It has changed nothing."
-		if other.Step != "" {
-			refusal += " Here, run the step for " + other.Step + "."
-		}
-		if !m.KeepsData && len(other.IDs) > 0 {
-			refusal += " If this machine only has a copy of that member's data, move the copy away first."
-		}
+	own := "a member of this step"
+	if len(m.Own) == 1 {
+		own = m.Own[0].Name
+	}
 
+	lines := []string{Call(requireMachine, append([]string{m.DataDir, dataWeight, m.Where, m.PlanID}, evidence(own, m.Own...)...)...)}
+	for _, other := range m.Others {
 		lines[len(lines)-1] += ` \`
-		lines = append(lines, Call(" ", append(evidence(other), fileNameFor(other.Step)+".sh", refusal)...))
+		lines = append(lines, Call(" ", append(evidence(other.Name, other), fileNameFor(other.Step)+".sh", other.Step)...))
 	}
 	return lines
 }
@@ -161,6 +161,28 @@ func FollowDataDir(s Site, dataDir string, members []uint64) (check, move []stri
 	return append(check, `[ -z "$other_dir" ] || require_room_to_move "$other_dir"`), []string{"move_other_data"}
 }
 
+// ChooseOwnDir is like [RequireDataDir] for a member that is to be restored in $own_dir. The lines in choose change
+// that variable to the directory that the member uses, and those in check fail if it may be another cluster's.
+func ChooseOwnDir(s Site, m Resident, runningIDs []uint64) (choose, check []string) {
+	if s.dataDirFlag == "" {
+		return nil, nil
+	}
+	choose = append(findOtherDir(s, OwnDir, runningIDs), Call("follow_other_dir", encodeIDs(m.IDs...), m.Name))
+	return choose, []string{`[ -z "$other_dir" ] || ` + Call("fail_with_other_dir", OwnDir, s.dataDirFlag)}
+}
+
+// OwnDir stands for a data directory that differs between machines. [WithOwnDir] replaces it with $own_dir. It needs
+// no quotes, so the paths that begin with it get none.
+const OwnDir = "/.own-dir-of-this-machine"
+
+// WithOwnDir returns the script lines with $own_dir in place of [OwnDir].
+func WithOwnDir(lines []string) []string {
+	for i, line := range lines {
+		lines[i] = strings.ReplaceAll(line, OwnDir, `"${own_dir:?}"`)
+	}
+	return lines
+}
+
 // requireDataDir implements [RequireDataDir]. The exceptions are shell conditions on $other_dir.
 func requireDataDir(s Site, dataDir string, ids []uint64, exceptions ...string) []string {
 	if s.dataDirFlag == "" {
@@ -168,9 +190,11 @@ func requireDataDir(s Site, dataDir string, ids []uint64, exceptions ...string) 
 	}
 
 	isRight := strings.Join(append([]string{`[ -z "$other_dir" ]`}, exceptions...), " || ")
-	return append(
-		[]string{defineConfiguredDirs(s), Call("find_other_dir", dataDir, encodeIDs(ids...), s.unit())},
-		display.If("! { "+isRight+"; }", Call("fail_with_other_dir", dataDir, s.dataDirFlag))...)
+	return append(findOtherDir(s, dataDir, ids), display.If("! { "+isRight+"; }", Call("fail_with_other_dir", dataDir, s.dataDirFlag))...)
+}
+
+func findOtherDir(s Site, dataDir string, ids []uint64) []string {
+	return []string{defineConfiguredDirs(s), Call("find_other_dir", dataDir, encodeIDs(ids...), s.unit())}
 }
 
 // defineConfiguredDirs returns the shell function configured_dirs, which prints the data directories in etcd's
@@ -216,8 +240,9 @@ func (r Roles) Survivor(restStep string) Machines {
 }
 
 // Rest returns all other machines. The survivor is referred to survivorStep.
-func (r Roles) Rest(survivorStep string) Machines {
-	return Machines{DataDir: r.dataDir, Where: "the others", Own: r.rest, Others: referredTo(survivorStep, r.survivor), KeepsData: true}
+func (r Roles) Rest(survivorStep, planID string) Machines {
+	others := referredTo(survivorStep, r.survivor)
+	return Machines{DataDir: r.dataDir, Where: "the others", Own: r.rest, Others: others, KeepsData: true, PlanID: planID}
 }
 
 // IDs returns the IDs of all members.

@@ -79,19 +79,41 @@ func (c Change) Holds() string {
 	return Call("test -e", string(c.Mark)+"/"+c.Name) + " && " + shown
 }
 
-// SkipIfDone returns script lines that end the step if its change holds: successfully, unless etcd should be serving
-// and is not.
-func (c Change) SkipIfDone() []string {
+// SkipIfDone returns script lines that end the step if its change holds. If etcd should be serving and is not, the
+// step may have been killed before the start. The lines then run the commands in restart, or fail if there are none.
+func (c Change) SkipIfDone(restart ...[]string) []string {
 	if c.serves == "" {
 		return SkipIf(c.Holds(), c.Result)
 	}
 
 	const isDown = "This plan has already changed this machine, but etcd is not serving. " +
 		"Run etcd-monitor diagnose here, or print a new plan to start again."
-	return slices.Concat(
-		[]string{display.Function("is_serving", c.serves)},
-		display.If(c.Holds(), display.Require("becomes_true is_serving", isDown), Call(alreadyDone, c.Result)))
+	resume := []string{Call("fail", isDown)}
+	if len(restart) > 0 {
+		resume = []string{display.Require("{ "+strings.Join(slices.Concat(restart...), " && ")+"; }", isDown), stepIsFinished}
+	}
+	isServing := []string{display.Function("is_serving", c.serves)}
+	return display.If(c.Holds(), slices.Concat(isServing, SkipIf("becomes_true is_serving", c.Result), resume)...)
 }
+
+// Resumable is like [Change.SkipIfDone] for a start that must not be repeated once it has worked, and that leaves
+// something for the commands in undo. If the step was killed, the opening lines run those, and end the step only if etcd
+// serves. The closing lines belong after the start.
+func (c Change) Resumable(undo []string) (opening, closing []string) {
+	if c.serves == "" {
+		return c.SkipIfDone(), nil
+	}
+
+	started := c.Mark + "/started"
+	closing = []string{Call("mkdir -p", string(started))}
+	resume := slices.Concat(
+		[]string{"serves=$(becomes_true is_serving && echo yes || echo no)"}, // The undo may restart etcd, so this comes first.
+		undo,
+		display.If(`[ "$serves" = yes ]`, closing[0], stepIsFinished))
+	return display.IfElse(started.Exists(), c.SkipIfDone(), display.If(c.Holds(), resume...)), closing
+}
+
+const stepIsFinished = "echo 'The step has succeeded: it has finished what an earlier attempt began.' >&2; exit 0"
 
 const alreadyDone = "already_done"
 

@@ -85,8 +85,14 @@ func (s Site) Stop(otherPods ...string) []string {
 
 // Start returns the commands that undo Stop. They do not wait for the member.
 func (s Site) Start(otherPods ...string) []string {
-	return slices.Concat(s.fillPlaceholders(s.Name.platform().Start), s.forPods(otherPods, "[ ! -e {parked} ] || "+unparkManifest))
+	own, others := s.fillPlaceholders(s.Name.platform().Start), s.forPods(otherPods, unparkIfParked)
+	if len(others) > 0 { // An earlier attempt may have ended between two manifests.
+		own = s.fillPlaceholders([]string{"[ -e {parked} ] || test -e {manifest}", unparkIfParked})
+	}
+	return append(own, others...)
 }
+
+const unparkIfParked = "[ ! -e {parked} ] || " + unparkManifest
 
 // forPods expands command once for each of the given static pods. It returns nil unless the member is itself
 // a static pod.
@@ -149,6 +155,12 @@ func (s Site) StartForced() (start, afterwards []string) {
 // remove the flag again even if the start fails. readyCheck is a command that succeeds once the member is
 // serving requests.
 func (s Site) ForceNewCluster(readyCheck string) []string {
+	start, _ := ForcedStart(s, readyCheck)
+	return start
+}
+
+// ForcedStart is like [Site.ForceNewCluster], but also returns the commands that remove the flag if those were killed.
+func ForcedStart(s Site, readyCheck string) (start, undo []string) {
 	switch p := s.Name.platform(); {
 	case p.Manifest != "" && s.ConfigFile == "":
 		// Removing the flag makes the kubelet restart the pod, so etcd must have started first. The kubelet
@@ -157,7 +169,7 @@ func (s Site) ForceNewCluster(readyCheck string) []string {
 		return []string{
 			s.fillPlaceholders([]string{removeForceFlag})[0],
 			withCleanup(s.Start()[0], force, RetryLoop(readyCheck)),
-		}
+		}, s.fillPlaceholders([]string{"[ ! -e {manifest} ] || " + unparkIfParked})
 	case (p.Unit != "" || p.Manifest != "") && s.ConfigFile != "":
 		// First remove any force-new-cluster line, which may be set to false or left by an earlier attempt.
 		// Poll readyCheck too, because systemd considers a Type=simple unit started before etcd has read the
@@ -165,11 +177,11 @@ func (s Site) ForceNewCluster(readyCheck string) []string {
 		file := quoted(s.ConfigFile)
 		remove := "sed -i --follow-symlinks /^force-new-cluster:/d " + file
 		force := `sed -i --follow-symlinks "\$a force-new-cluster: true" ` + file
-		return []string{remove, withCleanup(remove, force, s.StartAndWait()[0], RetryLoop(readyCheck))}
+		return []string{remove, withCleanup(remove, force, s.StartAndWait()[0], RetryLoop(readyCheck))}, []string{remove}
 	case p.Unit != "":
 		return s.forceUnit()
 	}
-	return []string{"# Start etcd with --force-new-cluster, for one start only: set " + Settings(s, "force-new-cluster=true") + ", and remove it afterwards."}
+	return []string{"# Start etcd with --force-new-cluster, for one start only: set " + Settings(s, "force-new-cluster=true") + ", and remove it afterwards."}, nil
 }
 
 // withCleanup returns a subshell that runs commands and then undo, even if the commands fail or are interrupted.

@@ -28,11 +28,11 @@ func (s Site) requireNoForceFlag() []string {
 	return append(s.Reload(), display.Require(lacksFlag, "Remove --force-new-cluster from the unit, and repeat this step."))
 }
 
-// forceUnit returns the commands that start the unit once with ETCD_FORCE_NEW_CLUSTER.
+// forceUnit returns the commands that start the unit once with ETCD_FORCE_NEW_CLUSTER, and those that remove it.
 //
 // It adds an environment file, because the last such file overrides all other sources of a variable. The manager's
 // environment serves only if that fails: the unit's own variables override it, and every other etcd inherits it.
-func (s Site) forceUnit() []string {
+func (s Site) forceUnit() (start, undo []string) {
 	const variable = "ETCD_FORCE_NEW_CLUSTER"
 	locate := s.fillPlaceholders([]string{
 		"unit=$(systemctl show -p Id {unit} | sed -n s/^Id=//p)",
@@ -45,6 +45,7 @@ func (s Site) forceUnit() []string {
 	remove := display.Function("remove_drop_in", `rm -f "${drop_in:?}.env" "$drop_in.conf"`)
 
 	force := "add_drop_in || systemctl set-environment " + variable + "=true"
-	undo := "remove_drop_in && systemctl unset-environment " + variable + " && systemctl daemon-reload"
-	return append(locate, add, remove, withCleanup(undo, force, s.StartAndWait()[0]))
+	cleanup := "remove_drop_in && systemctl unset-environment " + variable + " && systemctl daemon-reload"
+	return slices.Concat(locate, []string{add, remove, withCleanup(cleanup, force, s.StartAndWait()[0])}),
+		append(locate, remove, cleanup+" || exit")
 }

@@ -223,7 +223,7 @@ func (q *repairQuorum) commandLine(ctl string) string {
 
 	add("--data-dir", q.directories...)
 	add("--snapshot", q.backups...)
-	if q.dataDir != defaultDataDir {
+	if q.target.directories.flag.given || q.dataDir != defaultDataDir {
 		add("--member-data-dir", q.dataDir)
 	}
 	if q.initialCluster != "" {

@@ -369,22 +369,29 @@ func TestRefusedScriptBlocksNoOther(t *testing.T) {
 
 func TestStepsStopIfEtcdUsesAnotherDirectory(t *testing.T) {
 	const actual, planned = machineRoot + "/real", machineRoot + dataPath
+	const volume = "- --data-dir=/data\n- mountPath: /data\n  name: etcd-data\n- hostPath:\n    path: " + actual + "\n  name: etcd-data"
 	for name, c := range map[string]struct {
 		platform   platform.Name
 		unit, file string
 		chosen     bool
 		stops      bool
 	}{
-		"a flag":                     {unit: "ExecStart=/bin/etcd --data-dir " + actual + " --name m1", stops: true},
-		"a file of variables":        {unit: "EnvironmentFile=-" + machineRoot + "/file", file: `ETCD_DATA_DIR="` + actual + `"`, stops: true},
-		"a configuration file":       {unit: "ExecStart=/bin/etcd --config-file=" + machineRoot + "/file", file: "data-dir: '" + actual + "'", stops: true},
-		"a volume":                   {platform: platform.Kubeadm, file: "- hostPath:\n    path: " + actual, stops: true},
-		"the user has chosen it":     {unit: "Environment=ETCD_DATA_DIR=" + actual, chosen: true},
-		"no setting":                 {},
-		"a comment":                  {unit: "#Environment=ETCD_DATA_DIR=" + actual},
-		"an override":                {unit: "Environment=ETCD_DATA_DIR=" + actual + "\nEnvironment=ETCD_DATA_DIR=" + planned + "/"},
-		"an override with a pattern": {unit: "Environment=ETCD_DATA_DIR=%S/etcd\nEnvironment=ETCD_DATA_DIR=" + actual},
-		"a path in a container":      {unit: "ExecStart=/bin/docker run etcd --data-dir=" + actual},
+		"a flag":                      {unit: "ExecStart=/bin/etcd --data-dir " + actual + " --name m1", stops: true},
+		"a specifier":                 {unit: "Environment=ETCD_DATA_DIR=" + actual + "\nEnvironmentFile=-/etc/default/%p"},
+		"a glob":                      {unit: "Environment=ETCD_DATA_DIR=" + actual + "\nEnvironmentFile=" + machineRoot + "/*.env"},
+		"a variable":                  {unit: "Environment=ETCD_DATA_DIR=" + actual + "\nExecStart=/bin/etcd $ARGS"},
+		"a wrapper":                   {unit: "Environment=ETCD_DATA_DIR=" + actual + "\nExecStart=/bin/start-etcd"},
+		"an ignored variable":         {unit: "Environment=ETCD_DATA_DIR=" + actual + "\nExecStart=/bin/etcd --config-file=" + machineRoot + "/file"},
+		"a volume for something else": {platform: platform.Kubeadm, file: "- hostPath:\n    path: " + actual},
+		"a file of variables":         {unit: "EnvironmentFile=-" + machineRoot + "/file", file: `ETCD_DATA_DIR="` + actual + `"`, stops: true},
+		"a configuration file":        {unit: "ExecStart=/bin/etcd --config-file=" + machineRoot + "/file", file: "data-dir: '" + actual + "'", stops: true},
+		"a volume":                    {platform: platform.Kubeadm, file: volume, stops: true},
+		"the user has chosen it":      {unit: "Environment=ETCD_DATA_DIR=" + actual, chosen: true},
+		"no setting":                  {},
+		"a comment":                   {unit: "#Environment=ETCD_DATA_DIR=" + actual},
+		"an override":                 {unit: "Environment=ETCD_DATA_DIR=" + actual + "\nEnvironment=ETCD_DATA_DIR=" + planned + "/"},
+		"an override with a pattern":  {unit: "Environment=ETCD_DATA_DIR=%S/etcd\nEnvironment=ETCD_DATA_DIR=" + actual},
+		"a path in a container":       {unit: "ExecStart=/bin/docker run etcd --data-dir=" + actual},
 	} {
 		site := siteOn(cmp.Or(c.platform, platform.Systemd))
 		if !c.chosen {
@@ -394,6 +401,9 @@ func TestStepsStopIfEtcdUsesAnotherDirectory(t *testing.T) {
 		for kind, step := range map[string]string{restorePlan: "m2:", forcePlan: "all except"} {
 			m := newMachine(t, installStandIns(t), 0, 2)
 			m.writeData("real", 9)
+			if !strings.Contains(c.unit, "ExecStart") {
+				c.unit += "\nExecStart=/bin/etcd"
+			}
 			m.write("unit", c.unit+"\n")
 			m.write("file", c.file+"\n")
 			if c.platform == platform.Kubeadm {
@@ -413,7 +423,7 @@ func TestOtherMembersDataIsMovedFromTheirOwnDirectories(t *testing.T) {
 	site := platform.WithAssumedDataDir(siteOn(platform.Systemd), "--flag")
 	m := newMachine(t, installStandIns(t), 0, 2)
 	m.writeData("real", 2)
-	m.write("unit", "Environment=ETCD_DATA_DIR="+machineRoot+"/real\n")
+	m.write("unit", "ExecStart=/bin/etcd\nEnvironment=ETCD_DATA_DIR="+machineRoot+"/real\n")
 
 	out, ok, _ := m.run(planScripts(t, forcePlan, site).find(t, "all except").block)
 	state := m.state()

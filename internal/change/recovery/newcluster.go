@@ -19,7 +19,7 @@ func (p *planner) startNormally(check platform.ManualStep) {
 	note, place := p.prepareDataDir()
 	text := "On " + p.chosen.Member + ", keep a copy of the data, and start etcd as usual: it is the only voting member. " +
 		"Do not use --force-new-cluster, which can drop the last writes in its log." + note
-	p.Steps = append(p.Steps, p.survivorStep("copies the data, starts etcd normally", text, place, platform.Site.StartAndWait, platform.InUseCondition(p.DataDir)), check)
+	p.Steps = append(p.Steps, p.survivorStep("copies the data, starts etcd normally", text, place, startAsUsual, p.runsCondition()), check)
 }
 
 // forceNewCluster adds the steps that start the chosen member with --force-new-cluster.
@@ -33,8 +33,8 @@ func (p *planner) forceNewCluster(check platform.ManualStep) {
 
 	// Fall back to the shell function own_state on machines where etcd-monitor is not installed.
 	answers := "{ " + check.Commands[0] + ` || [ "$(own_state)" = has-leader ]; }`
-	start := func(site platform.Site) []string { return site.ForceNewCluster(answers) }
-	serves := platform.InUseCondition(p.DataDir) + " && " + answers // A request to a stopped etcd would wait for its timeout.
+	start := func(site platform.Site) (_, undo []string) { return platform.ForcedStart(site, answers) }
+	serves := p.runsCondition() + " && " + answers // A request to a stopped etcd would wait for its timeout.
 	p.Steps = append(p.Steps, p.survivorStep("copies the data, forces a new cluster of one member", text, place, start, serves), check)
 }
 
@@ -54,8 +54,22 @@ func (p *planner) restoreNewCluster(self backup.Member, check platform.ManualSte
 		"Do not use --force-new-cluster: " + why + ". " + snapshot.EtcdutlHint + note
 
 	const does = "moves the data aside, starts a new cluster from its database"
-	replace := append(place, restore.ReplaceCommands(self)...)
-	p.Steps = append(p.Steps, p.survivorStep(does, text, replace, platform.Site.StartAndWait, platform.InUseCondition(p.DataDir)), check)
+	stage := append(place, restore.StageCommands(self)...)
+	p.Steps = append(p.Steps, p.survivorStep(does, text, stage, startAsUsual, platform.InUseCondition(p.DataDir)), check)
+}
+
+// starter returns the commands that start etcd, and those that undo what they leave behind if they are killed.
+type starter func(platform.Site) (start, undo []string)
+
+func startAsUsual(site platform.Site) (start, undo []string) { return site.StartAndWait(), nil }
+
+// runsCondition returns a shell condition that is true while etcd runs on the data directory, or on the chosen one.
+func (p *planner) runsCondition() string {
+	runs := platform.InUseCondition(p.DataDir)
+	if p.chosenIsOutsideDataDir() {
+		return "{ " + runs + " || " + platform.InUseCondition(path.Dir(p.chosen.dir.Path)) + "; }"
+	}
+	return runs
 }
 
 // ownRestore describes the restore of the chosen member's own database.
@@ -82,7 +96,7 @@ func (p *planner) stopOthersStep() platform.ManualStep {
 	return platform.Manual(outline, text, func(site platform.Site) []string {
 		checkDir, moveOwnDir := platform.FollowDataDir(site, p.DataDir, roles.RestIDs())
 		return slices.Concat(
-			emptied.SkipIfDone(), roles.Rest(name).Require(), []string{p.doneMarker().Absent()},
+			emptied.SkipIfDone(), roles.Rest(name, p.Site.PlanID).Require(), []string{p.doneMarker().Absent()},
 			checkDir, platform.RequireNoExternalWAL(site), []string{hasRoom}, p.memberGuard(site),
 			site.Stop(), platform.MoveAside(p.DataDir), moveOwnDir, []string{emptied.Record()})
 	})
@@ -112,7 +126,7 @@ func (p *planner) allExceptChosen() string { return "all except " + p.chosen.Mem
 // it. The step can run only once, and only on the machine with that data. Anywhere else it would start a
 // second cluster with older data or none. The does argument summarises the change for the outline.
 // serves is a shell condition that is true once the start has worked.
-func (p *planner) survivorStep(does, text string, change []string, start func(platform.Site) []string, serves string) platform.ManualStep {
+func (p *planner) survivorStep(does, text string, change []string, starts starter, serves string) platform.ManualStep {
 	if p.chosen.replay != nil {
 		does += " (after a repair of the data)"
 	}
@@ -122,12 +136,25 @@ func (p *planner) survivorStep(does, text string, change []string, start func(pl
 	outline := p.chosen.Member + ": stops etcd, " + does + ", in " + p.DataDir
 
 	return platform.Manual(outline, text, func(site platform.Site) []string {
-		recovered := p.change("recovered", "the recovered data is in place.").ThenStarts(start(site), serves)
+		start, undo := starts(site)
+		recovered := p.change("recovered", "the recovered data is in place.").ThenStarts(start, serves)
+		opening, closing := recovered.Resumable(undo)
+
+		// Restored data is recorded before it replaces the old, because a repeat could not recognise it otherwise.
+		made := recovered
+		var swap []string
+		if p.chosen.method == restoreOwnDatabase {
+			made.DataDir += snapshot.StageDir
+			swap = snapshot.Restore{DataDir: p.DataDir}.SwapCommands(made.Holds())
+		}
+
+		isChanged := display.Function("is_changed", recovered.Holds()+" && return", made.Holds())
+		checks := slices.Concat(p.requireSurvivor(site), platform.RequireNoExternalWAL(site), p.methodPreconditions(site), p.survivorSpaceCheck())
 		return slices.Concat(
-			recovered.SkipIfDone(), p.requireSurvivor(site), platform.RequireNoExternalWAL(site),
-			p.methodPreconditions(site), p.survivorSpaceCheck(), p.survivorGuard(site),
-			site.Stop(), []string{platform.Call("require_unused", p.DataDir)}, change, []string{recovered.Record()},
-			site.Reload(), start(site))
+			[]string{isChanged}, opening, display.If("! is_changed", checks...), p.survivorGuard(site),
+			site.Stop(), []string{platform.Call("require_unused", p.DataDir)},
+			display.If("! is_changed", slices.Concat(change, []string{made.Record()})...), swap,
+			site.Reload(), start, closing)
 	})
 }
 

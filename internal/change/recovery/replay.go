@@ -147,7 +147,7 @@ func (p *planner) replayStep(s *Source) platform.ManualStep {
 
 		// The examined files may be repaired again, and on any machine, for as long as etcd has not started from them.
 		isNotDue := "! " + host.UnchangedCondition + " || " + runs
-		opening := display.If(isNotDue, append(repaired.SkipIfDone(), p.machineToRepair(s).Require()...)...)
+		opening := display.If(isNotDue, append(repaired.SkipIfDone(site.Start()), p.machineToRepair(s).Require()...)...)
 		return slices.Concat(opening, host.ReplayLines(s.replay, site, p.memberGuard(site)), []string{repaired.Record()}, site.Start())
 	})
 }

@@ -389,6 +389,9 @@ func carryOut(s *Site, printed string) {
 					s.RequireOutput(said, `"Count" : `)
 					s.Find(said, "(The step has succeeded|The cluster serves reads)") // An alarm or a late member leaves a doubt.
 				default:
+					if s.beforeStep != nil {
+						s.beforeStep(m, command)
+					}
 					m.Run(command)
 				}
 			}

@@ -26,6 +26,8 @@ type Site struct {
 	Cluster *etcdtest.Cluster
 	Dir     string // the working directory
 
+	beforeStep func(m *Machine, command string) // lets a drill make an earlier attempt at a step of a plan
+
 	drill          Drill
 	env            []string
 	placeholders   map[string]string

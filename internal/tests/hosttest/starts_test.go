@@ -40,6 +40,9 @@ func TestStepsChangeHowRealSystemdStartsEtcd(t *testing.T) {
 			u.forceNewCluster()
 			u.correctSetting()
 			u.restore()
+			if !hasFlags {
+				u.restoreWithDebiansUnit()
+			}
 		})
 	}
 }
@@ -209,4 +212,14 @@ func (u unit) restore() {
 	u.edit("snapshot-count", "7000")
 	u.follow(blocks)
 	u.runsWith("snapshot-count")
+}
+
+// restoreWithDebiansUnit restores a stopped member whose ETCD_DATA_DIR overrides that of the package's unit.
+func (u unit) restoreWithDebiansUnit() {
+	u.Run("etcd-monitor ctl --local snapshot save /run/debian.db; etcd-monitor ctl --local del kept; systemctl stop etcd")
+	u.Run("mkdir -p /etc/default " + dataDir + "/default/member; mv /etc/etcd.env /etc/default/etcd")
+	u.Run("sed -i 's,^EnvironmentFile=.*,Environment=ETCD_DATA_DIR=" + dataDir + "/default\\nEnvironmentFile=-/etc/default/%p,' " + unitFile)
+
+	u.follow(u.blocksOf("etcd-monitor ctl --local snapshot restore /run/debian.db"))
+	u.runsWith("data-dir")
 }

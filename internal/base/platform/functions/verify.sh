@@ -30,7 +30,7 @@ compare_members() { # The dry run changes nothing. Its second attempt can ask fo
   comparison=$("$@" 2>/dev/null </dev/null) || [ -n "$comparison" ] || comparison=$("$@") || :
   if reported warnings | sed 's/^/Warning: /' | grep . >&2; then usable=no; fi
   for id in $(reported cluster_ids); do
-    [ "$id" = "${cluster_id:-$id}" ] || reject_data "a member of cluster $id responds, not of $cluster_id. It has its old data, or followed another plan."
+    [ "$id" = "${cluster_id:-$id}" ] || reject_data "a member of cluster $id responds, not of $cluster_id. Its etcd starts from another data directory than the restored one, has its old data, or followed another plan."
   done
   case $(reported data) in
     different) reject_data 'THE MEMBERS DIFFER.' ;;
@@ -57,6 +57,7 @@ read_back() { # Waits up to $1 seconds for the cluster. Then checks it with the 
   if ! "$@" get '' --prefix --count-only -w fields; then
     compare_members "$@"
     echo 'The data could not be read back from here, so the result is NOT CONFIRMED. Check it with your own client, or run: etcd-monitor diagnose' >&2
+    echo 'One cause is an etcd that starts from another data directory than the plan has changed.' >&2
     case $planned in *,*) echo 'If each machine followed a plan of its own, they form no cluster: follow one new plan on all.' >&2 ;; esac
     exit 0
   fi

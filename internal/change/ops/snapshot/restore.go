@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -62,6 +63,8 @@ type Restore struct {
 	StoppedByHand bool
 	// StopsAPIServer is true if the platform's commands can stop Kubernetes' API server too. It also affects only the outline.
 	StopsAPIServer bool
+
+	plannedDir string // see [Restore.inOwnDir]
 }
 
 // EtcdutlHint tells the user where to get etcdutl. It is appended to the first step that needs the tool.
@@ -186,12 +189,15 @@ func (r Restore) prepareStep(i int) platform.ManualStep {
 	}
 
 	return platform.Manual(outline, text, func(site platform.Site) []string {
+		r := r.inOwnDir()
+		choose, checkDir := r.chooseDir(site, i)
 		isStaged := "grep -sqx " + r.ticket(i) + " " + r.ticketFile() + " && test -e " + r.readyFile() + " && test -e " + r.stagePath("/member/snap/db")
 		opening := slices.Concat(
 			r.swapOf(i).SkipIfDone(),
+			choose,
 			r.machineOf(i).Require(),
 			[]string{r.doneMarker().Absent()},
-			platform.RequireDataDir(site, r.DataDir, r.oldIDsAt(m)),
+			checkDir,
 			platform.SkipIf(isStaged, "the restored data of "+m.Name+" is waiting next to the old data."))
 
 		commands := slices.Concat(platform.RequireNoExternalWAL(site), r.requireBackup(site))
@@ -208,9 +214,10 @@ func (r Restore) prepareStep(i int) platform.ManualStep {
 
 		now := append(r.stagingCommands(quotedNameAndPeers(m)), "touch "+r.readyFile())
 		later := append(r.tryEtcdutl(), platform.Call("echo", lowSpaceMessage))
-		return slices.Concat(
+		return r.onMachine(
 			opening,
 			commands,
+			r.rememberDir(),
 			[]string{r.measureBackup(), r.cleanupCommand(), platform.CreateDataDir(site, r.DataDir), r.requireRoom()},
 			display.IfElse(r.fitsBesideMember(), now, later),
 			[]string{"echo " + r.ticket(i) + " > " + r.ticketFile()},
@@ -243,10 +250,10 @@ func (r Restore) switchOverSteps() []platform.ManualStep {
 
 	return []platform.ManualStep{
 		platform.Manual("all members: "+stops+", moves the data aside, puts the restored data in place in "+r.DataDir, stop,
-			func(site platform.Site) []string { return r.swapDataCommands(site, pods) }),
+			func(site platform.Site) []string { return r.inOwnDir().swapDataCommands(site, pods) }),
 		r.retireStep(),
 		platform.Manual("all members: "+starts, start,
-			func(site platform.Site) []string { return r.startCommands(site, pods) }),
+			func(site platform.Site) []string { return r.inOwnDir().startCommands(site, pods) }),
 		r.verifyStep(r.expected()),
 	}
 }
@@ -261,18 +268,22 @@ func (r Restore) swapDataCommands(site platform.Site, pods []string) []string {
 	identify = append(identify, "  *) fail 'No restored data is waiting on this machine.' ;;", "esac")
 
 	postponed := "[ ! -e " + r.readyFile() + " ]"
-	return slices.Concat(
-		r.swap().SkipIfDone(),
-		[]string{r.doneMarker().Absent()},
-		identify,
+	swap := slices.Concat(
 		display.IfElse(postponed,
 			append(r.requireIntact(site), "rm -rf "+r.stagePath(""), r.measureBackup(), r.requireRoom()),
 			[]string{r.requireRoomFor("0")}),
 		r.guardCommands(site),
 		site.Stop(pods...),
 		platform.MoveAside(r.DataDir, r.removeSpareWAL()),
-		display.If(postponed, r.stagingCommands(`"$name"`, `"$peers"`)...),
-		[]string{r.moveIntoPlaceCommand(), r.cleanupCommand(), r.swap().Record(), platform.Call("mkdir", string(r.doneMarker())) + `/"$change"`},
+		display.If(postponed, append(r.stagingCommands(`"$name"`, `"$peers"`), "touch "+r.readyFile())...),
+		[]string{r.moveIntoPlaceCommand()})
+
+	// The ticket goes last. While it is there, an attempt that was killed may have left any part of the step undone.
+	return r.onMachine(
+		display.If("! "+platform.Call("grep -sqF", r.PlanID+":")+" "+r.ticketFile(), append(r.swap().SkipIfDone(), r.doneMarker().Absent())...),
+		identify,
+		display.If(postponed+" || [ -e "+r.stagePath("/member")+" ]", swap...),
+		[]string{r.swap().Record(), platform.Call("mkdir -p", string(r.doneMarker())) + `/"$change"`, r.cleanupCommand()},
 	)
 }
 
@@ -286,7 +297,7 @@ func (r Restore) startCommands(site platform.Site, pods []string) []string {
 		isOld := platform.BelongsToCondition(r.DataDir, r.oldIDsOf(r.Members...)...)
 		lines = append(lines, display.Require("! "+isOld, "The old data is back in place. To restore the backup again, print a new plan."))
 	}
-	return slices.Concat(lines, site.Reload(), site.Start(pods...))
+	return r.onMachine(lines, site.Reload(), site.Start(pods...))
 }
 
 // retireStep returns the step that stops old members that are not being restored. If they formed a majority of
@@ -306,11 +317,15 @@ func (r Restore) retireStep() platform.ManualStep {
 	})
 }
 
-// ReplaceCommands returns the commands that restore one member while its old data is still in place. The old data
-// is moved aside only after the restore has succeeded.
-func (r Restore) ReplaceCommands(m backup.Member) []string {
-	return slices.Concat([]string{r.cleanupCommand()}, r.stagingCommands(quotedNameAndPeers(m)),
-		platform.MoveAside(r.DataDir), []string{r.moveIntoPlaceCommand(), r.cleanupCommand()})
+// StageCommands returns the commands that restore one member into [StageDir], while its old data is still in place.
+func (r Restore) StageCommands(m backup.Member) []string {
+	return append([]string{r.cleanupCommand()}, r.stagingCommands(quotedNameAndPeers(m))...)
+}
+
+// SwapCommands returns the commands that replace the old data with that of [Restore.StageCommands], if the shell
+// condition isStaged is true.
+func (r Restore) SwapCommands(isStaged string) []string {
+	return append(display.If(isStaged, append(platform.MoveAside(r.DataDir), r.moveIntoPlaceCommand())...), r.cleanupCommand())
 }
 
 // StageDir is the staging directory for a restore, under the member's data directory. It is needed because
@@ -326,7 +341,10 @@ func (r Restore) stagePath(name string) string {
 // readyFile returns the shell-quoted path of the marker file that is created once the member is fully restored.
 func (r Restore) readyFile() string { return r.stagePath("/ready." + r.PlanID) }
 
-func (r Restore) doneMarker() platform.Mark { return platform.MarkOf(r.DataDir, r.PlanID) }
+func (r Restore) doneMarker() platform.Mark { return platform.MarkOf(r.planned(), r.PlanID) }
+
+// planned returns the directory beside which the steps keep their records. It is the same on all machines.
+func (r Restore) planned() string { return cmp.Or(r.plannedDir, r.DataDir) }
 
 // swap returns the change that [Restore.swapDataCommands] makes.
 func (r Restore) swap() platform.Change {
@@ -342,7 +360,7 @@ func (r Restore) swapOf(i int) platform.Change {
 
 // ticketFile returns the shell-quoted path of the file that stores a machine's ticket (see [Restore.ticket]).
 // The file is next to the data directory rather than inside it, because that directory's disk may be full.
-func (r Restore) ticketFile() string { return display.ShellQuote(r.DataDir + ".prepared") }
+func (r Restore) ticketFile() string { return display.ShellQuote(r.planned() + ".prepared") }
 
 // ticket returns a shell-quoted token that identifies the plan and the member that a machine was prepared for.
 func (r Restore) ticket(i int) string { return display.ShellQuote(fmt.Sprintf("%s:%d", r.PlanID, i+1)) }

@@ -19,7 +19,7 @@ func IsOnHostOf(urls []string, members ...backup.Member) bool {
 func OnHostsOf(clientURLs []string, members ...backup.Member) (urls []string) {
 	for _, u := range networkURLs(clientURLs) {
 		for _, u.Host = range peerHosts(members) {
-			urls = appendNew(urls, u.String())
+			urls = host.AppendUnique(urls, u.String())
 		}
 	}
 	return urls
@@ -33,7 +33,7 @@ func EndpointsAfter(endpoints []string, old, planned []backup.Member) (after []s
 		if IsOnHostOf(urls, old...) && !IsOnHostOf(urls, planned...) {
 			urls = OnHostsOf(urls, planned...)
 		}
-		after = appendNew(after, urls...)
+		after = host.AppendUnique(after, urls...)
 	}
 
 	if slices.Equal(after, endpoints) {
@@ -64,13 +64,4 @@ func networkURLs(texts []string) (urls []host.URL) {
 		}
 	}
 	return urls
-}
-
-func appendNew(list []string, urls ...string) []string {
-	for _, u := range urls {
-		if !slices.Contains(list, u) {
-			list = append(list, u)
-		}
-	}
-	return list
 }

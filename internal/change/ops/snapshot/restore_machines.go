@@ -13,7 +13,7 @@ import (
 
 // machineOf returns the machine of planned member i.
 func (r Restore) machineOf(i int) platform.Machines {
-	machines := platform.Machines{DataDir: r.DataDir, Where: "the machine of " + r.Members[i].Name}
+	machines := platform.Machines{DataDir: r.DataDir, Where: "the machine of " + r.Members[i].Name, PlanID: r.PlanID}
 	for j, m := range r.Members {
 		resident := platform.Resident{Name: m.Name, IDs: r.oldIDsOf(m), PeerURLs: m.PeerURLs, Step: m.Name}
 		if j == i {
@@ -34,7 +34,7 @@ func (r Restore) machineOf(i int) platform.Machines {
 // formerMachines returns the machines that the restored cluster leaves behind. Only its address shows that a machine
 // stays, because a member that moves leaves its data on the old one.
 func (r Restore) formerMachines() platform.Machines {
-	machines := platform.Machines{DataDir: r.DataDir, Where: "machines that leave the cluster", Own: r.leaving()}
+	machines := platform.Machines{DataDir: r.DataDir, Where: "machines that leave the cluster", Own: r.leaving(), PlanID: r.PlanID}
 	for _, m := range r.Members {
 		machines.Others = append(machines.Others, platform.Resident{Name: m.Name, PeerURLs: m.PeerURLs, Step: m.Name})
 	}

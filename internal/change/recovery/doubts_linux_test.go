@@ -1,0 +1,91 @@
+package recovery
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+)
+
+func TestOnlyDoubtfulMachinesCanBeConfirmed(t *testing.T) {
+	confirmation := regexp.MustCompile(`MACHINE_IS_RIGHT=\S+`)
+	for name, outline := range map[platform.Name]string{platform.Systemd: "all except", platform.K3s: "the other servers"} {
+		step, bin := planScripts(t, forcePlan, siteOn(name)).find(t, outline), installStandIns(t)
+
+		out, ok, changed := newMachine(t, bin, 1, 2).run("set -- --yes\n" + step.file)
+		given := confirmation.FindString(out)
+		if ok || given == "" || !strings.Contains(out, "copy") || strings.Contains(out, "run the step for") {
+			t.Fatalf("%s, a clone of the survivor: succeeded %t, changed %t\n%s", name, ok, changed, out)
+		}
+
+		for address, passes := range map[int]bool{1: false, 2: true, 3: false, 9: false} {
+			out, ok, _ := newMachine(t, bin, 1, address).run("set -- " + given + "\n" + step.file)
+			isSurvivor := address == 1
+			if ok != passes || strings.Contains(out, "run the step for") != isSurvivor || isSurvivor && strings.Contains(out, "confirm it") {
+				t.Errorf("%s, the survivor's data at address %d: succeeded %t\n%s", name, address, ok, out)
+			}
+		}
+	}
+}
+
+func TestOnePlanRestoresMembersInTheirOwnDirectories(t *testing.T) {
+	for own, unit := range map[string]string{"m2.etcd": "", "real": "ExecStart=/bin/etcd --data-dir=" + machineRoot + "/real"} {
+		site := siteOn(platform.Systemd)
+		site.DataDir = machineRoot + "/m1.etcd"
+		all := planScripts(t, restorePlan, platform.WithAssumedDataDir(site, "--flag"))
+
+		m := newMachine(t, installStandIns(t), 0, 2)
+		m.writeData(own, 2)
+		m.write("unit", unit+"\n")
+		for _, step := range []string{"m2:", "m2:", "all members: stops", "all members: stops", "m2:", "former", "all members: starts"} {
+			if out, ok, _ := m.run(all.find(t, step).block); !ok {
+				t.Fatalf("%s, step %q: %s", own, step, out)
+			}
+		}
+		if state := m.state(); !strings.Contains(state, own+"/member/wal/0.wal 3") || strings.Contains(state, "m1.etcd/") {
+			t.Errorf("%s is not restored:\n%s", own, state)
+		}
+	}
+}
+
+// A drill does the same with real etcd, for fewer kinds of plans.
+func TestKilledStepsAreFinishedByTheirRepeat(t *testing.T) {
+	change := regexp.MustCompile(`(?m)^ *\$\{in_block\?\} |^\)$`)
+	for _, c := range []struct {
+		kind     string
+		platform platform.Name
+		member   byte
+		before   string
+		step     string
+		want     string // in the machine's state
+	}{
+		{kind: forcePlan, platform: platform.Kubeadm, member: 1, step: "m1:", want: "manifests/etcd.yaml 16"},
+		{kind: ownDBPlan, platform: platform.Systemd, member: 1, step: "m1:", want: "etcd/member/wal/0.wal 3"},
+		{kind: restorePlan, platform: platform.Systemd, member: 1, before: "m1:", step: "all members: stops", want: "etcd/member/wal/0.wal 3"},
+		{kind: forcePlan, platform: platform.K3s, member: 2, step: "the other servers", want: "manifests/etcd.yaml"},
+	} {
+		t.Run(fmt.Sprint(c.kind, " on ", c.platform), func(t *testing.T) {
+			all, bin := planScripts(t, c.kind, siteOn(c.platform)), installStandIns(t)
+			block := all.find(t, c.step).block
+			points := change.FindAllStringIndex(block, -1)
+			if len(points) == 0 {
+				t.Fatal("the step changes nothing")
+			}
+
+			for _, at := range points {
+				m := newMachine(t, bin, c.member, int(c.member))
+				if c.before != "" {
+					m.run(all.find(t, c.before).block)
+				}
+				m.run("setsid -w sh <<'KILLED'\n" + block[:at[0]] + "kill -KILL 0\n" + block[at[0]:] + "\nKILLED")
+
+				out, ok, _ := m.run(block)
+				if state := m.state(); !ok || !strings.Contains(state, c.want) || strings.Contains(state, "member.restoring") {
+					t.Errorf("killed before %.80q: succeeded %t\n%s%s", block[at[0]:], ok, out, state)
+				}
+			}
+		})
+	}
+}
