@@ -221,35 +221,30 @@ func CreateDataDir(s Site, dataDir string) string {
 
 // Roles divides the machines of a recovery into that of the survivor, whose data it keeps, and the rest.
 type Roles struct {
-	dataDir        string
-	survivor, rest []Resident
-}
-
-// NewRoles returns the roles of a recovery. The members need no Step.
-func NewRoles(dataDir string, survivor, rest []Resident) Roles {
-	return Roles{dataDir: dataDir, survivor: survivor, rest: rest}
+	DataDir         string
+	Founder, Others []Resident // They need no Step.
 }
 
 // Survivor returns the survivor's machine. The rest is referred to restStep.
 func (r Roles) Survivor(restStep string) Machines {
-	if len(r.survivor) == 0 {
+	if len(r.Founder) == 0 {
 		return Machines{}
 	}
-	where := "the machine of " + r.survivor[0].Name
-	return Machines{DataDir: r.dataDir, Where: where, Own: r.survivor, Others: referredTo(restStep, r.rest), KeepsData: true}
+	where := "the machine of " + r.Founder[0].Name
+	return Machines{DataDir: r.DataDir, Where: where, Own: r.Founder, Others: referredTo(restStep, r.Others), KeepsData: true}
 }
 
 // Rest returns all other machines. The survivor is referred to survivorStep.
 func (r Roles) Rest(survivorStep, planID string) Machines {
-	others := referredTo(survivorStep, r.survivor)
-	return Machines{DataDir: r.dataDir, Where: "the others", Own: r.rest, Others: others, KeepsData: true, PlanID: planID}
+	others := referredTo(survivorStep, r.Founder)
+	return Machines{DataDir: r.DataDir, Where: "the others", Own: r.Others, Others: others, KeepsData: true, PlanID: planID}
 }
 
 // IDs returns the IDs of all members.
-func (r Roles) IDs() []uint64 { return idsOf(slices.Concat(r.survivor, r.rest)) }
+func (r Roles) IDs() []uint64 { return idsOf(slices.Concat(r.Founder, r.Others)) }
 
 // RestIDs returns the IDs of all members but the survivor.
-func (r Roles) RestIDs() []uint64 { return idsOf(r.rest) }
+func (r Roles) RestIDs() []uint64 { return idsOf(r.Others) }
 
 func referredTo(step string, members []Resident) []Resident {
 	members = slices.Clone(members)

@@ -22,6 +22,7 @@ type Expected struct {
 	ClusterID string // hexadecimal; without it, the last step never calls the cluster usable
 	Revision  int64  // before any client has written
 	Keys      *int   // at Revision
+	OnMember  bool   // The ctl command works only on the host of a member.
 
 	// Ambiguous is set if the old cluster may have the same ID. Only a member's host can then tell the two apart, by
 	// whether this change to its data holds.
@@ -35,22 +36,14 @@ type PlannedMember struct{ Name, PeerURL string }
 // fails only on evidence that other data is served, and warns of everything else. ctl is the ctl command prefix for
 // the cluster, or "" if the cluster's address is unknown.
 func VerifyDataStep(ctl string, expected Expected) ManualStep {
-	if ctl != "" {
-		return verifyStep("this machine", "", expected, func(readBack string) []string { return []string{readBack + ctl} })
+	machine, where := thisMachine, ""
+	switch {
+	case ctl == "":
+		machine, where = oneMember, " Run this on a member's host, or set ETCDCTL_ENDPOINTS."
+	case expected.OnMember:
+		machine, where = oneMember, " Run this on a member's host."
 	}
 
-	return verifyStep(oneMember, " Run this on a member's host, or set ETCDCTL_ENDPOINTS.", expected, func(readBack string) []string {
-		return display.IfElse(`[ -n "${ETCDCTL_ENDPOINTS-}" ]`, []string{readBack + "etcd-monitor ctl"}, []string{readBack + "etcd-monitor ctl --local"})
-	})
-}
-
-// VerifyOnMemberStep is like [VerifyDataStep], for a ctl command that uses the member on its host.
-func VerifyOnMemberStep(ctl string, expected Expected) ManualStep {
-	return verifyStep(oneMember, " Run this on a member's host.", expected, func(readBack string) []string { return []string{readBack + ctl} })
-}
-
-// verifyStep returns the last step. withClient completes the call of read_back.
-func verifyStep(machine, where string, expected Expected, withClient func(readBack string) []string) ManualStep {
 	outline := machine + ": reads the data back; changes nothing"
 	text := "Count the keys, and compare the cluster with this plan. Keep the old data until you know that all keys are there." + where
 
@@ -59,7 +52,13 @@ func verifyStep(machine, where string, expected Expected, withClient func(readBa
 		if display.IsInstruction(site.Start()[0]) { // No command has started etcd, so there is nothing to wait for.
 			seconds = 0
 		}
-		return append(expected.assignments(), withClient(fmt.Sprintf("read_back %d ", seconds))...)
+
+		readWith := func(ctl string) []string { return []string{fmt.Sprintf("read_back %d %s", seconds, ctl)} }
+		if ctl != "" {
+			return append(expected.assignments(), readWith(ctl)...)
+		}
+		read := display.IfElse(`[ -n "${ETCDCTL_ENDPOINTS-}" ]`, readWith("etcd-monitor ctl"), readWith("etcd-monitor ctl --local"))
+		return append(expected.assignments(), read...)
 	})
 }
 

@@ -51,7 +51,7 @@ func (p *planner) plannedPeerURLs(m cluster.ListedMember) []string {
 // survivorAndRest returns the machine of the chosen member, and those of all others.
 func (p *planner) survivorAndRest() platform.Roles {
 	survivor, rest := p.residents(p.chosen.id)
-	return platform.NewRoles(p.DataDir, survivor, rest)
+	return platform.Roles{DataDir: p.DataDir, Founder: survivor, Others: rest}
 }
 
 // machineToRepair returns the machine on which the log of s is replayed.

@@ -34,19 +34,23 @@ func TestKilledStepsAreRepeated(t *testing.T) {
 			return s.Machine(1).Run("etcd-monitor ctl repair quorum --data-dir=/var/lib/etcd")
 		},
 	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			Drill{Options: etcdtest.Options{Members: 2}, Run: func(s *Site) { killEverywhere(s, plan) }}.Perform(t, "3.6")
-		})
+		for lane := range lanes {
+			if lane != 1 && !everything() {
+				continue
+			}
+			t.Run(fmt.Sprint(name, " ", lane), func(t *testing.T) {
+				t.Parallel()
+				Drill{Options: etcdtest.Options{Members: 2}, Run: func(s *Site) { killEverywhere(s, lane, plan) }}.Perform(t, "3.6")
+			})
+		}
 	}
 }
 
-func killEverywhere(s *Site, plan func(*Site) string) {
-	n, stride := 2, 1 // Nothing has changed before the first line.
-	if !everything() {
-		stride = 5
-	}
+// lanes is the number of clusters that share the lines of a plan, to save time.
+const lanes = 4
 
+func killEverywhere(s *Site, lane int, plan func(*Site) string) {
+	n := 2 + lane // Nothing has changed before the first line.
 	kills := 0
 	s.beforeStep = func(m *Machine, command string) {
 		if strings.Contains(command, "in_block") && strings.Contains(m.Try(killedAt(command, n)), "KILLED NOW") {
@@ -54,7 +58,7 @@ func killEverywhere(s *Site, plan func(*Site) string) {
 		}
 	}
 
-	for before := -1; kills > before; n += stride {
+	for before := -1; kills > before; n += lanes {
 		before = kills
 		carryOut(s, plan(s))
 		for _, m := range s.Machines() {

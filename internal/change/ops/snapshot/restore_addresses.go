@@ -12,7 +12,7 @@ import (
 
 // IsOnHostOf reports whether one of the URLs has the host of a member's peer URL.
 func IsOnHostOf(urls []string, members ...backup.Member) bool {
-	return slices.ContainsFunc(hostsOf(urls), func(name string) bool { return slices.Contains(peerHosts(members), name) })
+	return slices.ContainsFunc(networkURLs(urls), func(u host.URL) bool { return slices.Contains(peerHosts(members), u.Host) })
 }
 
 // OnHostsOf returns each of the client URLs on each host of the members.
@@ -44,14 +44,9 @@ func EndpointsAfter(endpoints []string, old, planned []backup.Member) (after []s
 
 func peerHosts(members []backup.Member) (hosts []string) {
 	for _, m := range members {
-		hosts = append(hosts, hostsOf(m.PeerURLs)...)
-	}
-	return hosts
-}
-
-func hostsOf(urls []string) (hosts []string) {
-	for _, u := range networkURLs(urls) {
-		hosts = append(hosts, u.Host)
+		for _, u := range networkURLs(m.PeerURLs) {
+			hosts = append(hosts, u.Host)
+		}
 	}
 	return hosts
 }

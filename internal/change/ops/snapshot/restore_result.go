@@ -15,9 +15,7 @@ import (
 
 // verifyStep returns the last step.
 func (r Restore) verifyStep(expected platform.Expected) platform.ManualStep {
-	if r.CtlIsLocal {
-		return platform.VerifyOnMemberStep(r.Ctl, expected)
-	}
+	expected.OnMember = r.CtlIsLocal
 	return platform.VerifyDataStep(r.Ctl, expected)
 }
 
