@@ -161,14 +161,15 @@ func FollowDataDir(s Site, dataDir string, members []uint64) (check, move []stri
 	return append(check, `[ -z "$other_dir" ] || require_room_to_move "$other_dir"`), []string{"move_other_data"}
 }
 
-// ChooseOwnDir is like [RequireDataDir] for a member that is to be restored in $own_dir. The lines in choose change
-// that variable to the directory that the member uses, and those in check fail if it may be another cluster's.
-func ChooseOwnDir(s Site, m Resident, runningIDs []uint64) (choose, check []string) {
+// FollowOwnDir is like [RequireDataDir] for a member that is to be restored in $own_dir. The lines change that
+// variable to the directory that the member uses, and fail if it may be another cluster's.
+func FollowOwnDir(s Site, m Resident, runningIDs []uint64) []string {
 	if s.dataDirFlag == "" {
-		return nil, nil
+		return nil
 	}
-	choose = append(findOtherDir(s, OwnDir, runningIDs), Call("follow_other_dir", encodeIDs(m.IDs...), m.Name))
-	return choose, []string{`[ -z "$other_dir" ] || ` + Call("fail_with_other_dir", OwnDir, s.dataDirFlag)}
+	return append(findOtherDir(s, OwnDir, runningIDs),
+		Call("follow_other_dir", encodeIDs(m.IDs...), m.Name),
+		`[ -z "$other_dir" ] || `+Call("fail_with_other_dir", OwnDir, s.dataDirFlag))
 }
 
 // OwnDir stands for a data directory that differs between machines. [WithOwnDir] replaces it with $own_dir. It needs

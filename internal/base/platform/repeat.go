@@ -90,8 +90,7 @@ func (c Change) SkipIfDone(restart ...[]string) []string {
 		"Run etcd-monitor diagnose here, or print a new plan to start again."
 	resume := []string{Call("fail", isDown)}
 	if len(restart) > 0 {
-		// The braces keep this line from passing for a guard, which may run outside its block.
-		resume = []string{"{ " + strings.Join(slices.Concat(restart...), " && ") + "; } || { " + resume[0] + "; }", stepIsFinished}
+		resume = append(slices.Concat(restart...), stepIsFinished)
 	}
 	isServing := []string{display.Function("is_serving", c.serves)}
 	return display.If(c.Holds(), slices.Concat(isServing, SkipIf("becomes_true is_serving", c.Result), resume)...)

@@ -58,7 +58,7 @@ files_in() { values_of "$1" | grep ^/ | xargs -rd '\n' grep -hs ''; } # Prints t
 
 unit_settings() { # The unit is also read directly, in case systemctl does not work.
   own_unit=/etc/systemd/system/${1%.service}.service
-  { systemctl cat "$1"; cat "$own_unit" "$own_unit".d/*.conf; } 2>/dev/null | grep -Ev '^\s*([#;]|Exec(Start\w|Stop|Reload))'
+  { systemctl cat "${1:?}"; cat "$own_unit" "$own_unit".d/*.conf; } 2>/dev/null | grep -Ev '^\s*([#;]|Exec(Start\w|Stop|Reload))'
 }
 
 # Prints nothing if only systemd could tell: with a specifier, a variable, a pattern, a setting that is reset, a

@@ -33,22 +33,21 @@ func (r Restore) onMachine(lines ...[]string) []string {
 	return append([]string{recall}, platform.WithOwnDir(slices.Concat(lines...))...)
 }
 
-// chooseDir returns the lines that choose the directory of member i, and those that fail if etcd uses another.
+// chooseDir returns the lines that choose the directory of member i, and those that compare it with what etcd uses.
+// The latter belong after the check of the machine, which may run several members.
 func (r Restore) chooseDir(site platform.Site, i int) (choose, check []string) {
 	m := r.Members[i]
 	if r.plannedDir == "" {
 		return nil, platform.RequireDataDir(site, r.DataDir, r.oldIDsAt(m))
 	}
 
-	choose, check = platform.ChooseOwnDir(site, r.machineOf(i).Own[0], r.oldIDsAt(m))
-
 	// etcd names its directory after the member by default. The machine shows if all members have the same name for it.
 	parent, base := path.Split(r.plannedDir)
 	if slices.ContainsFunc(r.Members, func(other backup.Member) bool { return base == other.Name+".etcd" }) {
 		named := display.ShellQuote(parent + path.Base(m.Name) + ".etcd")
-		choose = append(display.If("[ -d "+named+` ] || [ ! -d "$own_dir" ]`, "own_dir="+named), choose...)
+		choose = display.If("[ -d "+named+` ] || [ ! -d "$own_dir" ]`, "own_dir="+named)
 	}
-	return choose, check
+	return choose, platform.FollowOwnDir(site, r.machineOf(i).Own[0], r.oldIDsAt(m))
 }
 
 // rememberDir returns the lines that record the chosen directory, if it is not the planned one.
