@@ -52,6 +52,21 @@ var resultDrills = []Drill{{
 		s.RequireOutput(m1.Run(last), usable)
 	},
 }, {
+	Name:    "a stopped member overrides the data directory in Debian's unit",
+	Options: etcdtest.Options{Members: 1},
+	Run: func(s *Site) {
+		m1 := s.Machine(1)
+		s.WriteFile("/srv/default/member/snap/db", "") // The package's first start has left this.
+		s.WriteFile("/etc/default/etcd", "ETCD_DATA_DIR=/var/lib/etcd\n")
+		s.WriteFile("/srv/unit", "[Service]\nEnvironment=ETCD_DATA_DIR=/srv/default\nEnvironmentFile=-/etc/default/%p\nExecStart=/usr/bin/etcd\n")
+		s.WriteFile("/srv/bin/systemctl", "#!/bin/sh\n[ $1 != cat ] || exec cat /srv/unit\nPATH=${PATH#*:} exec systemctl \"$@\"\n")
+		m1.Run("chmod +x /srv/bin/systemctl", "export PATH=/srv/bin:$PATH")
+
+		m1.Run("etcdctl snapshot save b.db", "etcdctl del --prefix "+TestKeyPrefix, "systemctl stop etcd")
+		carryOut(s, m1.Run("etcd-monitor ctl snapshot restore b.db"))
+		s.AwaitRecovery(1)
+	},
+}, {
 	Name: "one member still serves its old data",
 	Run: func(s *Site) {
 		m1 := s.Machine(1)
