@@ -8,12 +8,8 @@ var blindSpot = gauge("etcd_monitor_cluster_blind_spot",
 	"cluster", "subject", "member", "reason")
 
 func collectBlindSpots(s *sink, view *fleet.View) {
-	seenLabels := map[[3]string]bool{} // several blind spots may have identical labels
+	// Several blind spots may have identical labels. The sink drops the duplicates.
 	for _, b := range view.BlindSpots {
-		labels := [3]string{string(b.Subject), b.Member, string(b.Reason)}
-		if !seenLabels[labels] {
-			seenLabels[labels] = true
-			s.add(blindSpot, 1, labels[:]...)
-		}
+		s.add(blindSpot, 1, string(b.Subject), b.Member, string(b.Reason))
 	}
 }

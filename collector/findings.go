@@ -37,14 +37,11 @@ const (
 )
 
 func collectFindings(s *sink, view *fleet.View) {
-	// Skip duplicates. Findings can have identical labels, for example if several certificates are expiring.
-	seenLabels := map[[3]string]bool{}
+	// Findings can have identical labels, for example if several certificates are expiring. The sink drops the duplicates.
 	for i := range view.Health.Findings {
 		f := &view.Health.Findings[i]
-		labels := [3]string{string(f.ID), f.Member, string(f.Severity)}
-		if f.Ended.IsZero() && !seenLabels[labels] {
-			seenLabels[labels] = true
-			s.add(finding, 1, labels[:]...)
+		if f.Ended.IsZero() {
+			s.add(finding, 1, string(f.ID), f.Member, string(f.Severity))
 		}
 	}
 }
