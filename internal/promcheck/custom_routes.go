@@ -40,9 +40,9 @@ type customRoute struct {
 	conditions matchers // its own and those of its parents
 	// matched has the alerts that reach it with the labels that we know, and possible those that could with others.
 	matched, possible map[string]bool
-	receivers         map[string][]string // the distinct lists of receivers of the matched alerts
-	unknown           map[string]bool     // the labels in conditions that cannot be known
-	problems          map[string]string   // messages by subject, so that clusters do not repeat them
+	receivers         map[string]bool   // the receivers of the matched alerts
+	unknown           map[string]bool   // the labels in conditions that cannot be known
+	problems          map[string]string // messages by subject, so that clusters do not repeat them
 }
 
 // routeTrial sends the bundled alerts through the custom routes.
@@ -151,7 +151,7 @@ func (t *routeTrial) link(routes []route, nodes []*yaml.Node, parent *customRout
 			t.byOrigin[origin] = &customRoute{
 				origin: origin, receiver: cmp.Or(routes[i].Receiver, parent.receiver), conditions: slices.Concat(parent.conditions, routes[i].matchers()),
 				matched: map[string]bool{}, possible: map[string]bool{},
-				receivers: map[string][]string{}, unknown: map[string]bool{}, problems: map[string]string{},
+				receivers: map[string]bool{}, unknown: map[string]bool{}, problems: map[string]string{},
 			}
 			t.custom = append(t.custom, t.byOrigin[origin])
 		}
@@ -206,15 +206,11 @@ func (t *routeTrial) sendAsKnown(a possibleAlert, tree route) {
 		return matches, true
 	})
 
-	var names []string
-	for _, end := range ends {
-		names = append(names, end.Receiver)
-	}
-	names = unique(names)
-
-	key := fmt.Sprint(names)
 	for _, r := range passed {
-		r.matched[a.rule.title()], r.receivers[key] = true, names
+		r.matched[a.rule.title()] = true
+		for _, end := range ends {
+			r.receivers[end.Receiver] = true
+		}
 	}
 	if !t.alwaysNotify(ends) {
 		t.undelivered[string(a.severity())] = true

@@ -14,7 +14,7 @@ import (
 func (r *customRoute) describe() string {
 	text := "this route matches " + display.Count(len(r.matched), "alert")
 	if len(r.matched) > 0 {
-		text += ", sent to " + strings.Join(unique(slices.Concat(slices.Collect(maps.Values(r.receivers))...)), ", ")
+		text += ", sent to " + strings.Join(slices.Sorted(maps.Keys(r.receivers)), ", ")
 	}
 
 	switch {
