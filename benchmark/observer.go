@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/membermetrics"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
@@ -100,12 +101,7 @@ func (o *observer) observe(ctx context.Context) observe.Round {
 }
 
 // observeSoon asks the monitor goroutine to poll the cluster now instead of at its next tick.
-func (o *observer) observeSoon() {
-	select {
-	case o.wake <- struct{}{}:
-	default:
-	}
-}
+func (o *observer) observeSoon() { background.Wake(o.wake) }
 
 func (o *observer) leaderChanges() int {
 	o.mu.Lock()

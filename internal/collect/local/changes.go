@@ -2,6 +2,7 @@ package local
 
 import (
 	"context"
+	"maps"
 	"path/filepath"
 	"slices"
 	"time"
@@ -55,11 +56,7 @@ func (m *machine) dropTransientHolders(started []*process) {
 	}
 
 	open := listeningSockets("/proc/self")
-	for name, l := range m.sockets {
-		if open[name] == nil || passing(l.PID) {
-			delete(m.sockets, name)
-		}
-	}
+	maps.DeleteFunc(m.sockets, func(name string, l *host.Listener) bool { return open[name] == nil || passing(l.PID) })
 
 	for _, member := range m.Members {
 		d := &member.Data

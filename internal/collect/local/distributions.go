@@ -11,6 +11,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
@@ -217,10 +218,9 @@ func (m *machine) findRancher(name platform.Name) {
 
 // hardCodedSettings returns the settings for flags that a platform hard-codes.
 func hardCodedSettings(site platform.Site, flags ...string) host.Settings {
-	var args []host.Word
-	for _, flag := range flags {
-		args = append(args, host.Word{Text: flag, Origin: host.Origin{File: "set by " + site.Title()}})
-	}
+	args := lists.Map(flags, func(flag string) host.Word {
+		return host.Word{Text: flag, Origin: host.Origin{File: "set by " + site.Title()}}
+	})
 	return host.NewSettings(args, nil)
 }
 

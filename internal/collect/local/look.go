@@ -22,6 +22,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
@@ -149,9 +151,7 @@ func discoverMembers(manager *environment) *machine {
 }
 
 func (m *machine) note(format string, args ...any) {
-	if text := fmt.Sprintf(format, args...); !slices.Contains(m.Notes, text) {
-		m.Notes = append(m.Notes, text)
-	}
+	m.Notes = lists.AppendNew(m.Notes, fmt.Sprintf(format, args...))
 }
 
 // inspect returns the member with its file, data and connection details filled in. It works on a copy of c,
@@ -202,28 +202,18 @@ func (m *machine) inspect(ctx context.Context, c candidate) (*host.Member, error
 // runWithTimeout runs read, which must not modify any files, and returns its result or an error after the timeout. A
 // call that is blocked on a hung file system cannot be interrupted, so its goroutine is abandoned.
 func runWithTimeout[T any](ctx context.Context, limit time.Duration, read func() (T, error)) (none T, _ error) {
-	type result struct {
-		value T
-		err   error
-	}
 	if ctx.Err() != nil {
 		return none, context.Cause(ctx)
 	}
 
-	done := make(chan result, 1)
-	go func() {
-		value, err := read()
-		done <- result{value, err}
-	}()
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("reading files took longer than %s", limit))
+	defer cancel()
 
-	select {
-	case r := <-done:
-		return r.value, r.err
-	case <-time.After(limit):
-		return none, fmt.Errorf("reading files took longer than %s", limit)
-	case <-ctx.Done():
+	value, err := textfile.Await(ctx, read)
+	if err != nil && ctx.Err() != nil {
 		return none, context.Cause(ctx)
 	}
+	return value, err
 }
 
 func exists(path string) bool {

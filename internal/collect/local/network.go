@@ -3,6 +3,7 @@ package local
 import (
 	"encoding/binary"
 	"encoding/hex"
+	"maps"
 	"net"
 	"net/netip"
 	"os"
@@ -94,10 +95,7 @@ func (m *machine) identifySocketOwners() {
 		return l.PID == 0 && slices.ContainsFunc(m.Members, func(member *host.Member) bool { return member.Wants(l.Address) })
 	}
 
-	var open []*host.Listener
-	for _, l := range m.sockets {
-		open = append(open, l)
-	}
+	open := slices.Collect(maps.Values(m.sockets))
 	if slices.ContainsFunc(open, unnamed) {
 		for _, p := range allProcesses() {
 			if m.attributeSockets(p); !slices.ContainsFunc(open, unnamed) {

@@ -1,6 +1,7 @@
 package local
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"path/filepath"
@@ -40,10 +41,7 @@ func findOtherDataDirs(ctx context.Context, m *host.Member, mayUse func(dir stri
 			continue
 		}
 
-		log := filepath.Join(dir, "member/wal")
-		if m.Site.WALDir != "" {
-			log = m.Site.WALDir
-		}
+		log := cmp.Or(m.Site.WALDir, filepath.Join(dir, "member/wal"))
 		stored, err := datadir.Inspect(ctx, dir, log, datadir.Identity)
 		listed := cluster.FindMember(stored.Members, stored.ID)
 		if err != nil || listed.ID == 0 {

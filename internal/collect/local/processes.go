@@ -12,6 +12,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
@@ -22,11 +23,11 @@ var etcdProgram = lazyregexp.New(`^etcd(-?v?[\d.]+)?$`)
 
 // process is an etcd process, or a k3s server that embeds etcd.
 type process struct {
-	pid, parent int
-	name        string // from /proc/PID/comm
-	args        []string
-	user        host.User
-	matched     bool // already matched to a member
+	pid     int
+	name    string // from /proc/PID/comm
+	args    []string
+	user    host.User
+	matched bool // already matched to a member
 }
 
 func (p *process) path(name string) string { return "/proc/" + strconv.Itoa(p.pid) + "/" + name }
@@ -64,22 +65,18 @@ func readProcesses(a accounts) (found []*process) {
 	return found
 }
 
-// readStatus reads the parent PID and the real user and group IDs. Unlike the effective IDs, the real ones
+// readStatus reads the real user and group IDs. Unlike the effective IDs, the real ones
 // are not changed by a setuid binary.
 func (p *process) readStatus(a accounts) (ok bool) {
 	for _, fields := range readTable(p.path("status"), strings.Fields) {
 		switch values := fields[1:]; {
 		case len(values) == 0:
-		case fields[0] == "PPid:":
-			p.parent = parseNumber(values[0])
 		case fields[0] == "Uid:":
 			p.user.ID, p.user.Name, ok = parseNumber(values[0]), a.name(parseNumber(values[0])), true
 		case fields[0] == "Gid:":
 			p.user.Group = parseNumber(values[0])
 		case fields[0] == "Groups:":
-			for _, group := range values {
-				p.user.Groups = append(p.user.Groups, parseNumber(group))
-			}
+			p.user.Groups = append(p.user.Groups, lists.Map(values, parseNumber)...)
 		}
 	}
 	return ok
@@ -165,10 +162,7 @@ func (c *candidate) fillFromProcess() {
 // noteUnknownSettings adds a note about the settings that cannot be checked because their values are only known when
 // etcd starts.
 func (c *candidate) noteUnknownSettings() {
-	var names []string
-	for _, s := range c.Settings.Unknown() {
-		names = append(names, "--"+s.Name)
-	}
+	names := lists.Map(c.Settings.Unknown(), func(s host.Setting) string { return "--" + s.Name })
 
 	if c.Settings.Presumed {
 		c.noteUnchecked("Its settings", errors.New("they are only known when etcd starts"))
@@ -180,12 +174,7 @@ func (c *candidate) noteUnknownSettings() {
 // findProcesses matches processes to the members that are already defined, and adds a member for each
 // remaining process.
 func (m *machine) findProcesses() {
-	var members []*process
-	for _, p := range m.processes {
-		if etcdProgram.MatchString(p.name) && p.isNotSetuid() {
-			members = append(members, p)
-		}
-	}
+	members := lists.Filter(m.processes, func(p *process) bool { return etcdProgram.MatchString(p.name) && p.isNotSetuid() })
 
 	for least := matchUnit; least >= matchUserOnly; least-- {
 		for _, c := range m.candidates {

@@ -1,6 +1,7 @@
 package local
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"os"
@@ -133,9 +134,7 @@ func (c *candidate) markScriptUncertainty(u *unit, l etcdInvocation) {
 // directory service.
 func (m *machine) findUser(c *candidate, u *unit) {
 	named := u.last("User")
-	if named.Text == "" {
-		named.Text = "0"
-	}
+	named.Text = cmp.Or(named.Text, "0")
 
 	user, found := m.accounts.user(named.Text)
 	switch {
