@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // A resource counts as a bottleneck above these thresholds.
@@ -247,11 +248,8 @@ func membersUseMostCPU(r Report, m MemberReport) bool { return !clientUsesMostCP
 
 func (r Report) clientCores() float64 { return valueOrZero(r.Server.Client.CPUSeconds) / r.Duration }
 
-func (r Report) memberCores() (cores float64) {
-	for _, m := range r.Server.Members {
-		cores += valueOrZero(m.CPUCores)
-	}
-	return cores
+func (r Report) memberCores() float64 {
+	return lists.Sum(r.Server.Members, func(m MemberReport) float64 { return valueOrZero(m.CPUCores) })
 }
 
 // maxWriteLatency returns the highest value of a latency statistic across all kinds of write, or 0

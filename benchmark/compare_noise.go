@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"math"
 	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // figureSpec describes how to compare one figure, such as the throughput, between two runs.
@@ -230,11 +232,7 @@ func winsorize(values []float64, count int) []float64 {
 	count = min(count, (len(values)-1)/2)
 	lowest, highest := sorted[count], sorted[len(values)-1-count]
 
-	capped := make([]float64, len(values))
-	for i, v := range values {
-		capped[i] = min(max(v, lowest), highest)
-	}
-	return capped
+	return lists.Map(values, func(v float64) float64 { return min(max(v, lowest), highest) })
 }
 
 // noise estimates how much two runs can differ by chance, given the per-slice costs of one run. The

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // WriteText prints a report as text.
@@ -23,10 +24,7 @@ func (r Report) WriteText(w io.Writer) error {
 	t.latencies(r)
 	t.histogram(r.Latency)
 	if len(r.Errors) > 0 {
-		var rows [][]string
-		for _, e := range r.Errors {
-			rows = append(rows, []string{e.Code, e.Kind, fmt.Sprint(e.Count), e.Text})
-		}
+		rows := lists.Map(r.Errors, func(e ErrorReport) []string { return []string{e.Code, e.Kind, fmt.Sprint(e.Count), e.Text} })
 		t.table("error\toperation\tcount\tfirst message", rows)
 	}
 

@@ -14,6 +14,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 	"github.com/prometheus/common/expfmt"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
@@ -182,13 +183,8 @@ func (x *exposition) filter(names []string) *exposition {
 	if len(names) == 0 {
 		return x
 	}
-	filtered := &exposition{eofMarker: x.eofMarker}
-	for _, f := range x.families {
-		if slices.Contains(names, f.name) {
-			filtered.families = append(filtered.families, f)
-		}
-	}
-	return filtered
+	named := lists.Filter(x.families, func(f encodedFamily) bool { return slices.Contains(names, f.name) })
+	return &exposition{eofMarker: x.eofMarker, families: named}
 }
 
 // text returns the response body in the given content encoding; "" means uncompressed. The result

@@ -6,6 +6,7 @@ import (
 
 	dto "github.com/prometheus/client_model/go"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
@@ -92,9 +93,6 @@ func collectLabels(s *sink, view *fleet.View) {
 	if s.info == nil {
 		return
 	}
-	values := make([]string, len(s.info.labels)-1)
-	for i, name := range s.info.labels[1:] {
-		values[i] = view.Labels[name]
-	}
+	values := lists.Map(s.info.labels[1:], func(name string) string { return view.Labels[name] })
 	s.add(s.info, 1, values...)
 }

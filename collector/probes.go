@@ -9,6 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
@@ -179,10 +180,5 @@ func (p *Probes) collect(s *sink, clusterName string, windows []fleet.Latency) {
 
 // quantilesIn returns the latency quantiles for k's member and operation, or nil if no entry matches.
 func (k probeKey) quantilesIn(windows []fleet.Latency) map[float64]float64 {
-	for _, w := range windows {
-		if w.Member == k.member && w.Op == k.op {
-			return w.Quantiles
-		}
-	}
-	return nil
+	return lists.First(windows, func(w fleet.Latency) bool { return w.Member == k.member && w.Op == k.op }).Quantiles
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
@@ -126,9 +127,5 @@ func Names() []string {
 	for _, c := range collectorTable {
 		families = append(families, c.families...)
 	}
-	names := make([]string, len(families))
-	for i, f := range families {
-		names[i] = f.name
-	}
-	return names
+	return lists.Map(families, func(f *family) string { return f.name })
 }

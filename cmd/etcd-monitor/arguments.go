@@ -9,6 +9,7 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ctl"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
@@ -146,12 +147,9 @@ func (s *argScanner) scanFlag() bool {
 
 // findFlag looks up a flag written as --name, --no-name or -n. It returns nil if there is no such flag.
 func findFlag(flags []*kingpin.FlagModel, name string) *kingpin.FlagModel {
-	for _, f := range flags {
-		if name == "--"+f.Name || name == "-"+string(f.Short) || name == "--no-"+f.Name && f.IsBoolFlag() {
-			return f
-		}
-	}
-	return nil
+	return lists.First(flags, func(f *kingpin.FlagModel) bool {
+		return name == "--"+f.Name || name == "-"+string(f.Short) || name == "--no-"+f.Name && f.IsBoolFlag()
+	})
 }
 
 // forKingpin returns the flag's arguments in kingpin's syntax. For a boolean flag, etcdctl's --name=true

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
@@ -19,11 +20,7 @@ func (f *serveFlags) listeners(c *config.File) []string {
 	}
 
 	addresses, _ := f.listenAddresses(c) // The check has already reported any error.
-	short := make([]string, len(addresses))
-	for i, address := range addresses {
-		short[i] = strings.TrimPrefix(address, "0.0.0.0")
-	}
-	return short
+	return lists.Map(addresses, func(address string) string { return strings.TrimPrefix(address, "0.0.0.0") })
 }
 
 // printAccess prints who has access to what.

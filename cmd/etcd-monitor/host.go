@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -204,10 +205,7 @@ func (h *localCluster) note(text string) {
 }
 
 func memberByLabel(v *cluster.Verdict, label string) *cluster.Member {
-	if i := slices.IndexFunc(v.Members, func(m cluster.Member) bool { return m.Label == label }); i >= 0 {
-		return &v.Members[i]
-	}
-	return nil
+	return lists.FirstInPlace(v.Members, func(m *cluster.Member) bool { return m.Label == label })
 }
 
 // defaultEndpointResponds reports whether etcd can be reached at the default endpoint. Where possible, it

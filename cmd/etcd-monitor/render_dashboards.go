@@ -14,6 +14,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/dashboards"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/disk"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 )
 
@@ -56,10 +57,7 @@ func addRenderDashboards(render *kingpin.CmdClause, runbooks *string) command {
 }
 
 func dashboardNames(all []dashboards.Dashboard) string {
-	var list []string
-	for _, d := range all {
-		list = append(list, d.Name)
-	}
+	list := lists.Map(all, func(d dashboards.Dashboard) string { return d.Name })
 	return strings.Join(list, ", ")
 }
 

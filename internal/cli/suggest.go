@@ -9,6 +9,7 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
@@ -72,10 +73,7 @@ func Suggest(app *kingpin.Application, err error) error {
 }
 
 func unknownCommand(model *kingpin.ApplicationModel, word string) error {
-	var names []string
-	for _, c := range slices.Concat(model.Commands, model.FlattenedCommands()) {
-		names = append(names, c.Name)
-	}
+	names := lists.Map(slices.Concat(model.Commands, model.FlattenedCommands()), func(c *kingpin.CmdModel) string { return c.Name })
 	if best := config.ClosestMatch(word, names); best != "" && best != word {
 		return fmt.Errorf("unknown command %q (did you mean %s?)", word, best)
 	}
@@ -85,10 +83,7 @@ func unknownCommand(model *kingpin.ApplicationModel, word string) error {
 // SubcommandError returns an error that lists the subcommands of a group. word is the unknown
 // subcommand that the user typed, or "" if the subcommand is missing.
 func SubcommandError(group *kingpin.CmdModel, word string) error {
-	var names []string
-	for _, c := range group.Commands {
-		names = append(names, c.Name)
-	}
+	names := lists.Map(group.Commands, func(c *kingpin.CmdModel) string { return c.Name })
 
 	list := strings.Join(names, ", ")
 	if word == "" {

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // BlindSpot describes something that etcd-monitor could not check, and why. Blind spots are
@@ -269,12 +271,7 @@ func (v *Verdict) addBlindSpot(s Subject, member string, a Answer, f Failure) {
 // memberAt returns the label of the member behind a failed endpoint, or "" if the member is
 // unknown.
 func (v *Verdict) memberAt(endpoint string) string {
-	for _, f := range v.Failed {
-		if f.Endpoint == endpoint {
-			return f.Member
-		}
-	}
-	return ""
+	return lists.First(v.Failed, func(f EndpointFailure) bool { return f.Endpoint == endpoint }).Member
 }
 
 // withSyntheticName appends the member name to text if the endpoint returned a synthetic member
@@ -292,11 +289,6 @@ func withSyntheticName(o Observation, endpoint, text string) string {
 // Imitated reports whether at least one endpoint failed and every failed endpoint is an etcd emulator, such
 // as kine.
 func (v *Verdict) Imitated() bool {
-	emulators := 0
-	for _, b := range v.BlindSpots {
-		if b.Reason == ReasonNotEtcd {
-			emulators++
-		}
-	}
+	emulators := lists.Count(v.BlindSpots, func(b BlindSpot) bool { return b.Reason == ReasonNotEtcd })
 	return emulators > 0 && emulators == len(v.Failed)
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 const (
@@ -107,12 +109,7 @@ func (v *Verdict) StrayLabel(member ID) string {
 
 // Member returns the member with that ID, or nil.
 func (v *Verdict) Member(id ID) *Member {
-	for i := range v.Members {
-		if v.Members[i].ID == id {
-			return &v.Members[i]
-		}
-	}
-	return nil
+	return lists.FirstInPlace(v.Members, func(m *Member) bool { return m.ID == id })
 }
 
 // LabelOf returns the label of a member, or its ID if it is not known.

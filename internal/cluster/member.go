@@ -3,6 +3,8 @@ package cluster
 import (
 	"slices"
 	"strconv"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // ID is a member ID or a cluster ID. etcd prints both as lower-case
@@ -58,12 +60,7 @@ func (m ListedMember) Advertises(endpoint string) bool {
 
 // FindMember returns the list entry with the given ID, or the zero value if there is none.
 func FindMember(list []ListedMember, id ID) ListedMember {
-	for _, m := range list {
-		if m.ID == id {
-			return m
-		}
-	}
-	return ListedMember{}
+	return lists.First(list, func(m ListedMember) bool { return m.ID == id })
 }
 
 // MemberList is the member list that one endpoint returned to a serializable request.

@@ -136,9 +136,9 @@ func (r round) dropping(voters, learners, unstarted int) round {
 }
 
 // Which member list is used.
-func TestJudgeChoosesMostReliableMemberList(t *testing.T) { check(t, lists) }
+func TestJudgeChoosesMostReliableMemberList(t *testing.T) { check(t, listChoices) }
 
-var lists = []row{
+var listChoices = []row{
 	{"that of a confirmed member, not of the one that claims to be ahead", three.round(
 		up(m1).leaderless(2).applied(900), up(m2).leads(3).applied(700), up(m3).follows(m2, 3).applied(700)).
 		lists(five.returnedBy(m1), three.returnedBy(m2)), `

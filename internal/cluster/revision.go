@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // RevisionFindingTTL is how long a RevisionFinding is reported after it was last confirmed. A busy
@@ -82,12 +84,7 @@ func (m RevisionMark) At(now time.Time) RevisionMark {
 
 // Finding returns the finding for the given member. Pass 0 for the cluster-wide finding.
 func (m RevisionMark) Finding(member ID) (RevisionFinding, bool) {
-	for _, f := range m.Findings {
-		if f.Member == member {
-			return f, true
-		}
-	}
-	return RevisionFinding{}, false
+	return lists.Find(m.Findings, func(f RevisionFinding) bool { return f.Member == member })
 }
 
 // Unconfirmed reports whether the last round read a revision below the high-water mark but could

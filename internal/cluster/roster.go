@@ -6,6 +6,8 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // rosterEntry groups a round's answers from all endpoints of one member.
@@ -127,12 +129,7 @@ func endpointOwner(o Observation, a Answer, main ID, list chosenList) Identity {
 	if a.Configured && leadsElsewhereToo(o.Answers, a) {
 		candidates = []Identity{advertiser, a.Last}
 	}
-	for _, id := range candidates {
-		if id.Member != 0 && id.Cluster == main && !list.excludes(id.Member) {
-			return id
-		}
-	}
-	return Identity{}
+	return lists.First(candidates, func(id Identity) bool { return id.Member != 0 && id.Cluster == main && !list.excludes(id.Member) })
 }
 
 // leadsElsewhereToo reports whether another configured endpoint leads to the member that last responded at this one.

@@ -1,6 +1,10 @@
 package cluster
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
+)
 
 // EndpointsToRecheck returns the endpoints that need a second pass before a split brain can be
 // reported, or nil if nothing is suspicious. Endpoints are suspicious if they confirmed different
@@ -94,11 +98,7 @@ func stableClaim(o Observation, first Answer) (Claim, bool) {
 }
 
 func recheckOf(o Observation, endpoint string) (Answer, bool) {
-	i := slices.IndexFunc(o.Second, func(a Answer) bool { return a.Endpoint == endpoint })
-	if i < 0 {
-		return Answer{}, false
-	}
-	return o.Second[i], true
+	return lists.Find(o.Second, func(a Answer) bool { return a.Endpoint == endpoint })
 }
 
 // historyForked reports whether a linearizable read in the second pass returned an older revision than a read

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // Alerts configures the notifications that Alertmanager sends.
@@ -136,12 +138,7 @@ func (a Alerts) Enabled(channel string) bool {
 
 // CatchAll returns the channel for alerts that have no other, or "" if no channel is enabled.
 func (a Alerts) CatchAll() string {
-	for _, channel := range []string{"slack", "email", "webhook", "pagerduty", "console"} {
-		if a.Enabled(channel) {
-			return channel
-		}
-	}
-	return ""
+	return lists.First([]string{"slack", "email", "webhook", "pagerduty", "console"}, a.Enabled)
 }
 
 // MaxAlertHistory returns the number of alert state changes to keep in memory.

@@ -3,6 +3,8 @@ package config
 import (
 	"slices"
 	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 const noPagingKey = "alerts.no_paging"
@@ -63,10 +65,7 @@ func (d *document) warnNoPaging(a Alerts) {
 		return
 	}
 
-	var known []string
-	for _, c := range d.clusters {
-		known = append(known, c.Name)
-	}
+	known := lists.Map(d.clusters, func(c Cluster) string { return c.Name })
 
 	for i, name := range a.NoPaging {
 		if !slices.Contains(known, name) {

@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // These are the values of Access.Reading. They give read access to everybody, to any authenticated user, or
@@ -116,11 +118,7 @@ func (f *File) Access() Access {
 }
 
 func (d *document) bindings() []Binding {
-	var list []Binding
-	for _, path := range d.elementPaths("api.auth.bindings") {
-		list = append(list, decode[Binding](d, path))
-	}
-	return list
+	return lists.Map(d.elementPaths("api.auth.bindings"), func(path string) Binding { return decode[Binding](d, path) })
 }
 
 // Identity returns the authentication settings.

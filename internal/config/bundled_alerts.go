@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // BundledAlert describes the bundled alerting rules with one name and severity. Its methods say why a change is
@@ -127,9 +129,5 @@ func (a BundledAlert) howToPageEarlier() string {
 
 // findAlert returns the alert that a key of prometheus.custom_rules selects.
 func findAlert(key string) (BundledAlert, bool) {
-	i := slices.IndexFunc(BundledAlerts, func(a BundledAlert) bool { return slices.Contains(a.Keys(), key) })
-	if i < 0 {
-		return BundledAlert{}, false
-	}
-	return BundledAlerts[i], true
+	return lists.Find(BundledAlerts, func(a BundledAlert) bool { return slices.Contains(a.Keys(), key) })
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // This file renders a [Connection] for the clients other than ctl.
@@ -111,10 +112,7 @@ type Anonymous struct {
 
 // Anonymous returns the commands for the URL in a shell function's first argument.
 func (c Connection) Anonymous() Anonymous {
-	var words []string
-	for _, file := range c.tlsFiles() {
-		words = append(words, " --"+file.flag+" "+display.ShellQuote(file.path))
-	}
+	words := lists.Map(c.tlsFiles(), func(file tlsFile) string { return " --" + file.flag + " " + display.ShellQuote(file.path) })
 	files := strings.Join(words, "")
 
 	url, ctl := `"$1/metrics"`, "etcd-monitor ctl"
@@ -135,14 +133,10 @@ func (c Connection) Anonymous() Anonymous {
 // tlsFile is a file for which ctl, diagnose, etcdctl and curl have the same flag.
 type tlsFile struct{ flag, path string }
 
-func (c Connection) tlsFiles() (files []tlsFile) {
+func (c Connection) tlsFiles() []tlsFile {
 	tls := c.settings.TLS
-	for _, file := range []tlsFile{{"cacert", tls.CAFile}, {"cert", tls.CertFile}, {"key", tls.KeyFile}} {
-		if file.path != "" {
-			files = append(files, file)
-		}
-	}
-	return files
+	files := []tlsFile{{"cacert", tls.CAFile}, {"cert", tls.CertFile}, {"key", tls.KeyFile}}
+	return lists.Filter(files, func(file tlsFile) bool { return file.path != "" })
 }
 
 func (c Connection) endpoints() string { return strings.Join(c.settings.Endpoints, ",") }

@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // ParseEndpoints parses a list of endpoints. Each is a host:port, an http or https URL, or a Unix
@@ -41,9 +43,7 @@ func ParseEndpoints(list []string, secure bool) ([]string, error) {
 				errs = append(errs, err)
 				continue
 			}
-			if !slices.Contains(out, u) {
-				out = append(out, u)
-			}
+			out = lists.AppendNew(out, u)
 		}
 	}
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
 
@@ -48,10 +49,7 @@ func (d *document) load(data []byte, isFile bool, o Overrides) (*File, []Warning
 	}
 
 	d.resolve(o)
-	f := &content{doc: d, checksum: sha256.Sum256(data)}
-	for _, path := range d.clusterPaths() {
-		f.clusters = append(f.clusters, d.cluster(path))
-	}
+	f := &content{doc: d, checksum: sha256.Sum256(data), clusters: lists.Map(d.clusterPaths(), d.cluster)}
 
 	d.crossCheck(f.clusters)
 	d.checkPrometheus(f.clusters)

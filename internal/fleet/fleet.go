@@ -17,6 +17,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/membermetrics"
@@ -255,11 +256,7 @@ func withMonitor[T any](f *Fleet, name string, fn func(*monitor) T) (result T, e
 func mapMonitors[T any](f *Fleet, fn func(*monitor) T) []T {
 	monitors, release := f.acquire()
 	defer release()
-	results := make([]T, len(monitors))
-	for i, m := range monitors {
-		results[i] = fn(m)
-	}
-	return results
+	return lists.MapNonNil(monitors, fn)
 }
 
 // labelNames returns the names of the labels that the configuration adds to any

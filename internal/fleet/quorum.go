@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -75,14 +76,9 @@ func (q *quorumCache) fillIn(v cluster.Verdict) cluster.Verdict {
 }
 
 // lostVoters counts the voters that are known to be down, or to have no leader.
-func lostVoters(v cluster.Verdict) (n int) {
+func lostVoters(v cluster.Verdict) int {
 	knownFalse := cluster.Known(false)
-	for i := range v.Members {
-		if m := &v.Members[i]; !m.Learner && (m.Up == knownFalse || m.HasLeader == knownFalse) {
-			n++
-		}
-	}
-	return n
+	return lists.Count(v.Members, func(m cluster.Member) bool { return !m.Learner && (m.Up == knownFalse || m.HasLeader == knownFalse) })
 }
 
 // needsPolling reports whether background rounds are needed because recent scrapes were too short

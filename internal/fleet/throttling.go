@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -104,11 +105,7 @@ func (t *throttlingTracker) recordProbe(member string, r observe.ProbeResult) {
 	series := probeSeries{member: member, op: r.Op}
 	slow, longest := t.current[series], slices.Max(r.Latencies)
 	slow.Took += longest
-	for _, latency := range r.Latencies {
-		if isSlow(latency) {
-			slow.Count++
-		}
-	}
+	slow.Count += lists.Count(r.Latencies, isSlow)
 
 	// When the process resumes, the reading may come before the probe that the same pause has delayed.
 	if early := t.previous.at.Sub(r.Ended.Add(-longest)); early > 0 {

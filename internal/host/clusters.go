@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
@@ -242,10 +243,7 @@ func (m *Member) withAliases(c config.Cluster) config.Cluster {
 
 // Summary describes in one line which members were found and how the cluster is reached.
 func (h *Host) Summary(c config.Cluster) string {
-	var found []string
-	for _, m := range h.Members {
-		found = append(found, m.Describe())
-	}
+	found := lists.Map(h.Members, (*Member).Describe)
 
 	using := strings.Join(c.Endpoints, ",")
 	if c.TLS.CertFile != "" {

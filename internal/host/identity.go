@@ -3,6 +3,7 @@ package host
 import (
 	"slices"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -203,10 +204,7 @@ func isUp(v *cluster.Verdict, l cluster.ListedMember) bool {
 func isUnstarted(l cluster.ListedMember) bool { return l.ID != 0 && !l.Started() }
 
 func findEntry(list []cluster.ListedMember, matches func(cluster.ListedMember) bool) cluster.ListedMember {
-	if i := slices.IndexFunc(list, matches); i >= 0 {
-		return list[i]
-	}
-	return cluster.ListedMember{}
+	return lists.First(list, matches)
 }
 
 func firstEntry(entries ...cluster.ListedMember) cluster.ListedMember {

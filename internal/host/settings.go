@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
@@ -205,13 +206,11 @@ func (s Settings) last(name string, counts func(Setting) bool) (Setting, bool) {
 }
 
 // Used returns the effective settings, one for each name.
-func (s Settings) Used() (used []Setting) {
-	for _, given := range s.All {
-		if last, ok := s.Lookup(given.Name); ok && last == given {
-			used = append(used, given)
-		}
-	}
-	return used
+func (s Settings) Used() []Setting {
+	return lists.Filter(s.All, func(given Setting) bool {
+		last, ok := s.Lookup(given.Name)
+		return ok && last == given
+	})
 }
 
 // defaults holds the default values that we need, from NewConfig in etcd's server/embed/config.go.

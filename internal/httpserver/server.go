@@ -18,6 +18,7 @@ import (
 
 	"github.com/coreos/go-systemd/v22/activation"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
@@ -199,11 +200,7 @@ func openListeners(o Options) ([]net.Listener, error) {
 
 // Addrs returns the bound addresses, in the order of the options.
 func (s *Server) Addrs() []net.Addr {
-	addrs := make([]net.Addr, len(s.listeners))
-	for i, l := range s.listeners {
-		addrs[i] = l.Addr()
-	}
-	return addrs
+	return lists.Map(s.listeners, net.Listener.Addr)
 }
 
 // Close closes the listeners of a server that was not run.

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
@@ -163,18 +164,12 @@ func selector(name string, matchers ...string) string {
 
 // matcherForValues returns a matcher for exactly these values.
 func matcherForValues(label string, values []string) string {
-	var quoted []string
-	for _, value := range unique(values) {
-		quoted = append(quoted, regexp.QuoteMeta(value))
-	}
+	quoted := lists.Map(unique(values), regexp.QuoteMeta)
 	return fmt.Sprintf("%s=~%q", label, strings.Join(quoted, "|"))
 }
 
 // labelValues returns the distinct values of a label, including "" if any sample lacks the label.
 func labelValues(label string, samples []sample) []string {
-	var values []string
-	for _, s := range samples {
-		values = append(values, s.Labels[label])
-	}
+	values := lists.Map(samples, func(s sample) string { return s.Labels[label] })
 	return unique(values)
 }

@@ -7,6 +7,7 @@ import (
 
 	match "github.com/prometheus/alertmanager/pkg/labels"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
@@ -18,12 +19,9 @@ func bundledSeverity(of labels) string {
 
 // customRule returns the configured change to an alert of this set, or the zero value if there is none.
 func (s *ruleSet) customRule(alert string, of labels) config.CustomRule {
-	for _, c := range s.custom {
-		if c.Alert.Name == alert && c.Alert.Severity == bundledSeverity(of) && of["origin"] == s.name {
-			return c
-		}
-	}
-	return config.CustomRule{}
+	return lists.First(s.custom, func(c config.CustomRule) bool {
+		return c.Alert.Name == alert && c.Alert.Severity == bundledSeverity(of) && of["origin"] == s.name
+	})
 }
 
 // judgeRulesTurnedOff reports the loaded rules that the configuration turns off, and returns the others.

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
@@ -94,12 +95,9 @@ var inputExceptions = []inputException{
 
 // exceptionFor returns the exception that lets the cluster lack an input, or the zero value if the input is required.
 func exceptionFor(input string, c *scrapedCluster) inputException {
-	for _, e := range inputExceptions {
-		if hasPrefix(input, strings.Fields(e.prefixes)...) && (e.applies == nil || e.applies(c)) {
-			return e
-		}
-	}
-	return inputException{}
+	return lists.First(inputExceptions, func(e inputException) bool {
+		return hasPrefix(input, strings.Fields(e.prefixes)...) && (e.applies == nil || e.applies(c))
+	})
 }
 
 func hasPrefix(name string, prefixes ...string) bool {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
@@ -80,9 +81,7 @@ func (j *judgement) reportUnchecked(subject, format string, args ...any) {
 func (j *judgement) addUnchecked(u Unchecked) {
 	u.Reason = sanitize(u.Reason)
 	u.Allowed = u.Allowed || slices.Contains(j.allowUnchecked, u.Subject)
-	if !slices.Contains(j.report.NotChecked, u) {
-		j.report.NotChecked = append(j.report.NotChecked, u)
-	}
+	j.report.NotChecked = lists.AppendNew(j.report.NotChecked, u)
 }
 
 func criticalIf(condition bool) cluster.Severity {
@@ -115,10 +114,7 @@ func (r *Report) finalise() {
 	if n := len(critical) + len(warnings); n > 0 {
 		r.Summary = fmt.Sprintf("%s found, %d critical.", display.Count(n, "problem"), len(critical))
 	}
-	var subjects []string
-	for _, u := range r.NotChecked {
-		subjects = append(subjects, u.Subject)
-	}
+	subjects := lists.Map(r.NotChecked, func(u Unchecked) string { return u.Subject })
 	if len(subjects) > 0 {
 		r.Summary += " Not checked: " + strings.Join(unique(subjects), ", ") + "."
 	}

@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"slices"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/rules"
@@ -182,10 +183,8 @@ func (j *judgement) coverageOf(ends []route) coverage {
 
 func (j *judgement) routeOf(severity cluster.Severity, w routeGroup) Route {
 	r := Route{Severity: severity, Receivers: j.routing.value.receivers(w.routes), Alerts: alertNames(w.alerts), Example: w.alerts[0].labels}
-	for _, a := range w.alerts {
-		r.Clusters = append(r.Clusters, a.cluster)
-	}
-	r.Clusters = unique(r.Clusters)
+	clusters := lists.Map(w.alerts, func(a possibleAlert) string { return a.cluster })
+	r.Clusters = unique(clusters)
 	return r
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -27,10 +28,7 @@ type exporterFailure struct {
 // the zero value if at least one exporter has no failure, because the missing series must then have been
 // dropped after export.
 func (c *scrapedCluster) exporterFailure() (found exporterFailure) {
-	var exporters []string
-	for _, w := range c.markers {
-		exporters = append(exporters, w.Labels.address())
-	}
+	exporters := lists.Map(c.markers, func(w sample) string { return w.Labels.address() })
 
 	for _, address := range unique(exporters) {
 		if found = c.failureOfExporter(address); found.text == "" {
@@ -84,10 +82,7 @@ func (c *scrapedCluster) affectsAllMembers(failures []sample) bool {
 }
 
 func describeReasons(reasons []string) string {
-	var words []string
-	for _, reason := range reasons {
-		words = append(words, sanitize(cluster.Reason(reason).Short()))
-	}
+	words := lists.Map(reasons, func(reason string) string { return sanitize(cluster.Reason(reason).Short()) })
 	return strings.Join(words, "; ")
 }
 

@@ -8,6 +8,7 @@ import (
 	match "github.com/prometheus/alertmanager/pkg/labels"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -126,10 +127,7 @@ func (j *judgement) judgeMissingInhibitions() {
 		theirs[i.String()] = true
 	}
 
-	var missing []string
-	for _, i := range filter(j.inhibitions, func(i inhibition) bool { return !theirs[i.String()] }) {
-		missing = append(missing, i.String())
-	}
+	missing := lists.Map(filter(j.inhibitions, func(i inhibition) bool { return !theirs[i.String()] }), inhibition.String)
 
 	f := Finding{
 		Code: codeInhibitionsMissing, Severity: Info,

@@ -8,6 +8,7 @@ import (
 
 	match "github.com/prometheus/alertmanager/pkg/labels"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
@@ -71,10 +72,7 @@ func (j *judgement) judgeMuting(reported []int) {
 // function selects which source and target pairs are considered.
 func (i inhibition) mutedBy(sources, targets []possibleAlert, counts func(source, target possibleAlert) bool) []possibleAlert {
 	key := func(a possibleAlert) string {
-		values := make([]string, len(i.Equal))
-		for n, name := range i.Equal {
-			values[n] = a.labels[name]
-		}
+		values := lists.Map(i.Equal, func(name string) string { return a.labels[name] })
 		return strings.Join(values, "\xff")
 	}
 

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -40,11 +41,8 @@ func (f *facts) ourTargets() []sample {
 	return sortedValues(all)
 }
 
-func sortedValues[T any](m map[string]T) (values []T) {
-	for _, key := range slices.Sorted(maps.Keys(m)) {
-		values = append(values, m[key])
-	}
-	return values
+func sortedValues[T any](m map[string]T) []T {
+	return lists.Map(slices.Sorted(maps.Keys(m)), func(key string) T { return m[key] })
 }
 
 func (j *judgement) judgeTargets() {

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 const nameLabel = "__name__"
@@ -56,11 +58,5 @@ func unique(list []string) []string {
 
 // filter returns the items for which keep is true. The result is a new slice and is never nil.
 func filter[T any](list []T, keep func(T) bool) []T {
-	kept := []T{}
-	for _, item := range list {
-		if keep(item) {
-			kept = append(kept, item)
-		}
-	}
-	return kept
+	return append([]T{}, lists.Filter(list, keep)...)
 }

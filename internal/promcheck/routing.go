@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/alertmanager/matcher/compat"
 	match "github.com/prometheus/alertmanager/pkg/labels"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
@@ -85,11 +86,9 @@ func (r route) intervalNames() []string { return unique(slices.Concat(r.Muted, r
 
 // receivers returns the receiver of each of the given routes, for the report.
 func (r routing) receivers(ends []route) []Receiver {
-	all := []Receiver{}
-	for _, end := range ends {
-		all = append(all, Receiver{Name: end.Receiver, Channels: r.channels(end.Receiver), TimeIntervals: end.intervalNames()})
-	}
-	return all
+	return lists.MapNonNil(ends, func(end route) Receiver {
+		return Receiver{Name: end.Receiver, Channels: r.channels(end.Receiver), TimeIntervals: end.intervalNames()}
+	})
 }
 
 func (r routing) notifies(end route) bool { return len(r.channels(end.Receiver)) > 0 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -147,11 +148,8 @@ func (r Route) summary(receivers string) string {
 
 func (r *Report) headline() string { return strings.ToUpper(string(r.Health)) + ": " + r.Summary }
 
-func (r *Report) uncheckedLines(prefix string) (lines []string) {
-	for _, u := range r.NotChecked {
-		lines = append(lines, prefix+u.Subject+": "+u.Reason)
-	}
-	return lines
+func (r *Report) uncheckedLines(prefix string) []string {
+	return lists.Map(r.NotChecked, func(u Unchecked) string { return prefix + u.Subject + ": " + u.Reason })
 }
 
 func (r *Report) fullText() string {
@@ -181,10 +179,7 @@ func (r *Report) checkedLines() (lines []string) {
 		lines = append(lines, fmt.Sprintf("rules %s: %d of %d are current", count.Set, count.Current, count.Expected))
 	}
 
-	var names []string
-	for _, c := range r.Clusters {
-		names = append(names, labels(c.Labels).String())
-	}
+	names := lists.Map(r.Clusters, func(c Cluster) string { return labels(c.Labels).String() })
 	if len(names) > 0 {
 		lines = append(lines, "clusters: "+joinTruncated(unique(names)))
 	}

@@ -14,6 +14,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/alerting/yamlnode"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
@@ -111,9 +112,7 @@ func (c *routesChecker) checkRoutes(parent *yaml.Node, path, inherited string) {
 
 func (c *routesChecker) checkReceiverExists(n *yaml.Node, path string) {
 	name := n.Value
-	if !slices.Contains(c.Used, name) {
-		c.Used = append(c.Used, name)
-	}
+	c.Used = lists.AppendNew(c.Used, name)
 
 	isChannel := slices.Contains(config.Channels, name)
 	switch {

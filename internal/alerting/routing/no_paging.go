@@ -8,6 +8,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/alerting/yamlnode"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
@@ -54,10 +55,7 @@ func (r *renderer) noPagingCopy(original *yaml.Node, severity string) *yaml.Node
 }
 
 func (r *renderer) noPagingMatchers() *yaml.Node {
-	var patterns []string
-	for _, name := range r.alerts.NoPaging {
-		patterns = append(patterns, regexp.QuoteMeta(name))
-	}
+	patterns := lists.Map(r.alerts.NoPaging, regexp.QuoteMeta)
 
 	// Older versions of Alertmanager understand only these escapes, and not all those of strconv.Quote.
 	escaped := strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`).Replace(strings.Join(patterns, "|"))

@@ -8,16 +8,14 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/alerting/yamlnode"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 )
 
 // applySiteLabels replaces the cluster label with the site's labels in the group_by lists, inhibition rules and
 // templates of the bundled Alertmanager configuration.
 func applySiteLabels(top *yaml.Node, site promql.Site) error {
-	var identity []*yaml.Node
-	for _, label := range site.Identity() {
-		identity = append(identity, yamlnode.Of(label))
-	}
+	identity := lists.Map(site.Identity(), func(label string) *yaml.Node { return yamlnode.Of(label) })
 
 	var failed error
 	yamlnode.Descend(top, func(n *yaml.Node) {

@@ -10,6 +10,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/alerting/yamlnode"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
@@ -59,10 +60,7 @@ func applyVolumes(text []byte, files fs.FS, o Options) ([]byte, error) {
 		return nil, err
 	}
 
-	var terms []string
-	for _, volume := range o.volumes {
-		terms = append(terms, availableSpace(forms[availableRecord], volume, o.Site))
-	}
+	terms := lists.Map(o.volumes, func(volume config.DataVolume) string { return availableSpace(forms[availableRecord], volume, o.Site) })
 
 	// node_exporter's targets need not agree with etcd's on a kept label, so volumes and databases are
 	// joined by the cluster's name alone.

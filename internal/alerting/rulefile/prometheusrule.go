@@ -76,9 +76,7 @@ func (m Manifest) renderObjects(files fs.FS, name string, o Options) ([]byte, er
 		return nil, err
 	}
 
-	if m.Name == "" {
-		m.Name = strings.TrimSuffix("etcd-monitor-"+name, "-"+Exporter)
-	}
+	m.Name = cmp.Or(m.Name, strings.TrimSuffix("etcd-monitor-"+name, "-"+Exporter))
 	if err := m.validate(); err != nil {
 		return nil, err
 	}

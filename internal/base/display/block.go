@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // heredocShellArgs makes a new shell read its script from file descriptor 3, so that interactive commands can
@@ -94,9 +95,5 @@ func Function(name string, commands ...string) string {
 // Indented returns the commands, indented by one level. Only the first line of each command is indented,
 // because later lines may be inside a quoted string.
 func Indented(commands ...string) []string {
-	lines := make([]string, len(commands))
-	for i, command := range commands {
-		lines[i] = "  " + command
-	}
-	return lines
+	return lists.Map(commands, func(command string) string { return "  " + command })
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
 
@@ -34,11 +35,7 @@ type Item struct {
 
 // Steps returns an item for each step.
 func Steps(steps []Step) []Item {
-	items := make([]Item, len(steps))
-	for i, s := range steps {
-		items[i] = Item{Text: s.Text, Commands: s.Commands}
-	}
-	return items
+	return lists.Map(steps, func(s Step) Item { return Item{Text: s.Text, Commands: s.Commands} })
 }
 
 // Text renders the report for a terminal. If colours is true, states and severities are highlighted.
@@ -90,10 +87,7 @@ func (it Item) writeText(b *strings.Builder, paint func(string) string) {
 func (r Report) sanitisedSections() []Section {
 	var all []Section
 	for _, s := range r.Sections {
-		safe := Section{Title: s.Title}
-		for _, row := range s.Table {
-			safe.Table = append(safe.Table, sanitiseAll(row))
-		}
+		safe := Section{Title: s.Title, Table: lists.Map(s.Table, sanitiseAll)}
 		for _, it := range s.Items {
 			it.Text, it.Details, it.Commands = textfile.Visible(it.Text), sanitiseAll(it.Details), sanitiseAll(it.Commands)
 			safe.Items = append(safe.Items, it)
@@ -107,11 +101,7 @@ func (r Report) sanitisedSections() []Section {
 }
 
 func sanitiseAll(texts []string) []string {
-	safe := make([]string, len(texts))
-	for i, text := range texts {
-		safe[i] = textfile.Visible(text)
-	}
-	return safe
+	return lists.Map(texts, textfile.Visible)
 }
 
 var (

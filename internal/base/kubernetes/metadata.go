@@ -3,9 +3,9 @@ package kubernetes
 import (
 	"bytes"
 	"iter"
-	"slices"
 	"strconv"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/wire"
 )
 
@@ -80,12 +80,12 @@ func Allocations(service []byte) []string {
 	var found []string
 	address := func(text []byte) {
 		if len(text) > 0 && string(text) != "None" {
-			found = appendUnique(found, "address "+string(text))
+			found = lists.AppendNew(found, "address "+string(text))
 		}
 	}
 	port := func(text string) {
 		if text != "" && text != "0" {
-			found = appendUnique(found, "node port "+text)
+			found = lists.AppendNew(found, "node port "+text)
 		}
 	}
 
@@ -113,13 +113,6 @@ func Allocations(service []byte) []string {
 	}
 	port(string(jsonField(spec, "healthCheckNodePort")))
 	return found
-}
-
-func appendUnique(list []string, text string) []string {
-	if slices.Contains(list, text) {
-		return list
-	}
-	return append(list, text)
 }
 
 // EncryptionKey identifies the key that value is encrypted with, as PROVIDER:VERSION:NAME, or returns "" if

@@ -18,6 +18,7 @@ import (
 	"go.etcd.io/etcd/etcdctl/v3/ctlv3"
 	ctlcommand "go.etcd.io/etcd/etcdctl/v3/ctlv3/command"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
@@ -240,10 +241,7 @@ func etcdctlSettings(c config.Cluster) (map[string]string, error) {
 		"auth-jwt-token": c.Auth.Token.Reveal(), "discovery-srv": "",
 	}
 
-	endpoints := make([]string, len(c.Endpoints))
-	for i, e := range c.Endpoints {
-		endpoints[i] = etcd.Localhost(e)
-	}
+	endpoints := lists.Map(c.Endpoints, etcd.Localhost)
 	s["endpoints"] = strings.Join(endpoints, ",")
 
 	if slices.ContainsFunc(c.Endpoints, etcd.Secure) {

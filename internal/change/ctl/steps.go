@@ -14,6 +14,7 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
@@ -86,11 +87,8 @@ func parseInitialCluster(list string) (members []backup.Member, err error) {
 }
 
 // stepsForSite renders each step with the commands for the given site.
-func stepsForSite(site platform.Site, steps []platform.ManualStep) (placed []display.Step) {
-	for _, s := range steps {
-		placed = append(placed, s.At(site))
-	}
-	return placed
+func stepsForSite(site platform.Site, steps []platform.ManualStep) []display.Step {
+	return lists.Map(steps, func(s platform.ManualStep) display.Step { return s.At(site) })
 }
 
 // restoreSteps returns the restore steps for a site. It uses the platform's native restore procedure if there is one.

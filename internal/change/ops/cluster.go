@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/membermetrics"
@@ -313,10 +314,7 @@ func (c *Cluster) voters() []cluster.ID {
 
 // startClients implements clusterClient.
 func (c *Cluster) startClients(f Facts) *simulatedClients {
-	var ids []cluster.ID
-	for _, m := range f.healthyVoters() {
-		ids = append(ids, m.ID)
-	}
+	ids := lists.Map(f.healthyVoters(), func(m *cluster.Member) cluster.ID { return m.ID })
 	return newSimulatedClients(ids, func(ctx context.Context, id cluster.ID) {
 		if conn, err := c.conn(id); err == nil {
 			conn.ConfirmingRead(ctx)

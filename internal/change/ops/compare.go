@@ -11,6 +11,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
@@ -47,10 +48,7 @@ func (c *Cluster) compare(ctx context.Context, f *Facts) {
 	}
 
 	// Hashing puts load on a member, so the members are hashed one at a time, with the leader last.
-	var order []cluster.ID
-	for _, m := range f.healthyVoters(f.Leader.Leader) {
-		order = append(order, m.ID)
-	}
+	order := lists.Map(f.healthyVoters(f.Leader.Leader), func(m *cluster.Member) cluster.ID { return m.ID })
 	if leader := f.Member(f.Leader.Leader); leader != nil && unhealthyReason(leader) == "" {
 		order = append(order, leader.ID)
 	}

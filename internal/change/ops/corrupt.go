@@ -11,6 +11,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -60,10 +61,7 @@ func (f *Facts) groupsByData() (groups [][]*cluster.Member) {
 
 // joinLabels formats the members' labels as a sorted list, such as "m1, m2 and m3". members must not be empty.
 func joinLabels(members []*cluster.Member) string {
-	var labels []string
-	for _, m := range members {
-		labels = append(labels, m.Label)
-	}
+	labels := lists.Map(members, func(m *cluster.Member) string { return m.Label })
 	slices.Sort(labels)
 
 	last := len(labels) - 1

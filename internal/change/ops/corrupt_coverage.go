@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -105,10 +106,7 @@ func (f *Facts) adviseCoverage(p *Plan) {
 		p.advise("Warning: " + warning)
 	}
 
-	var names []string
-	for _, m := range compared {
-		names = append(names, f.labelWithPeers(m))
-	}
+	names := lists.Map(compared, f.labelWithPeers)
 	if len(names) > 0 {
 		p.advise(fmt.Sprintf("Checked %d of %d voting members: %s.", len(names), f.voterCount(), strings.Join(names, ", ")))
 	}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
@@ -157,10 +158,7 @@ func (w *keyWriter) handleRejection(ctx context.Context, batch []keyValue, err e
 	case errors.Is(err, rpctypes.ErrTooManyOps):
 		w.maxKeys = min(w.maxKeys, len(batch)/2)
 	case isTooLarge(err):
-		size := 0
-		for _, kv := range batch {
-			size += requestSize(len(kv.key), len(kv.value))
-		}
+		size := lists.Sum(batch, func(kv keyValue) int { return requestSize(len(kv.key), len(kv.value)) })
 		w.maxBytes = min(w.maxBytes, size/2)
 	case !leaseGone:
 		return err
@@ -232,19 +230,13 @@ func (c *Cluster) create(ctx context.Context, batch []keyValue) (revision int64,
 // readBack implements clusterClient.
 func (c *Cluster) readBack(ctx context.Context, batch []keyValue) ([]*pb.RangeResponse, error) {
 	txn := &pb.TxnRequest{}
-	for _, kv := range batch {
-		txn.Success = append(txn.Success, rangeOp(&pb.RangeRequest{Key: kv.key}))
-	}
+	txn.Success = lists.Map(batch, func(kv keyValue) *pb.RequestOp { return rangeOp(&pb.RangeRequest{Key: kv.key}) })
 
 	resp, err := c.txn(ctx, txn)
 	if err != nil {
 		return nil, err
 	}
-	var found []*pb.RangeResponse
-	for _, r := range resp.GetResponses() {
-		found = append(found, r.GetResponseRange())
-	}
-	return found, nil
+	return lists.Map(resp.GetResponses(), (*pb.ResponseOp).GetResponseRange), nil
 }
 
 // maxTxnResponse is the maximum size of a transaction's response, in bytes. It is far above the 10 MiB that

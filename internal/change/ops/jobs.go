@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
@@ -168,12 +169,7 @@ func (j *Jobs) setResult(job *Job, r Result) {
 
 // find returns the job, or nil if there is none. The caller holds mu.
 func (j *Jobs) find(id string) *Job {
-	for _, job := range j.jobs {
-		if job.ID == id {
-			return job
-		}
-	}
-	return nil
+	return lists.First(j.jobs, func(job *Job) bool { return job.ID == id })
 }
 
 // List returns the stored jobs, newest first.

@@ -14,6 +14,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
@@ -269,11 +270,7 @@ func (c *Cluster) Holders(ctx context.Context) ([]Holder, error) {
 	if err != nil {
 		return nil, c.explainReadError(err)
 	}
-	var list []Holder
-	for _, text := range texts {
-		list = append(list, parseHolder(text))
-	}
-	return list, nil
+	return lists.Map(texts, parseHolder), nil
 }
 
 // Unlock releases the locks of these holders, as returned by Holders. Another

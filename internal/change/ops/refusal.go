@@ -2,9 +2,9 @@ package ops
 
 import (
 	"errors"
-	"slices"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
@@ -43,10 +43,7 @@ func (f *Facts) refusedFor(id check.ID, why string) error {
 
 	findings := check.Advise(check.Assess(&e).Findings, situation)
 	first := func(id check.ID) *check.Finding {
-		if i := slices.IndexFunc(findings, func(f check.Finding) bool { return f.ID == id }); i >= 0 {
-			return &findings[i]
-		}
-		return nil
+		return lists.FirstInPlace(findings, func(f *check.Finding) bool { return f.ID == id })
 	}
 
 	finding := first(id)

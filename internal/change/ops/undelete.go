@@ -13,6 +13,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -159,10 +160,7 @@ func (u Undelete) Plan(f Facts) Plan {
 }
 
 func (s KeyStage) describe() string {
-	var size int
-	for _, k := range s.Keys {
-		size += len(k.Key) + k.Size
-	}
+	size := lists.Sum(s.Keys, func(k NewKey) int { return len(k.Key) + k.Size })
 
 	text := "create " + display.Count(len(s.Keys), "key")
 	if size >= 1<<10 {
@@ -179,11 +177,8 @@ func (s KeyStage) describe() string {
 
 // estimateSpace returns an upper bound on the database space that the keys take, in bytes. It allows for each key's
 // revisions and header, and for the worst case in which every page is half empty.
-func estimateSpace(keys []NewKey) (space int64) {
-	for _, k := range keys {
-		space += 2 * int64(len(k.Key)+k.Size+64)
-	}
-	return space
+func estimateSpace(keys []NewKey) int64 {
+	return lists.Sum(keys, func(k NewKey) int64 { return 2 * int64(len(k.Key)+k.Size+64) })
 }
 
 // roomAdvice explains how to make room for the keys without losing them.

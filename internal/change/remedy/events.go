@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
@@ -109,9 +110,6 @@ func formatFigures(values map[string]float64) string {
 		return "unknown"
 	}
 
-	var parts []string
-	for _, name := range slices.Sorted(maps.Keys(values)) {
-		parts = append(parts, fmt.Sprintf("%s %.3g", name, values[name]))
-	}
+	parts := lists.Map(slices.Sorted(maps.Keys(values)), func(name string) string { return fmt.Sprintf("%s %.3g", name, values[name]) })
 	return strings.Join(parts, ", ")
 }

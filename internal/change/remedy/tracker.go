@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -50,12 +51,7 @@ type Report struct {
 
 // Due returns the proposal to carry out now, if there is one.
 func (r *Report) Due() (Proposal, bool) {
-	for _, p := range r.Proposals {
-		if p.Policy.Mode == config.Act && len(p.Held) == 0 {
-			return p, true
-		}
-	}
-	return Proposal{}, false
+	return lists.Find(r.Proposals, func(p Proposal) bool { return p.Policy.Mode == config.Act && len(p.Held) == 0 })
 }
 
 // Next updates the Tracker with the cluster's latest View and returns what the policies would do.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 )
 
@@ -58,22 +59,14 @@ func (p *Prepared) accountForKeys(r Request, c *Choice) []ops.KeyList {
 }
 
 func keyList(name, title string, keys []string) ops.KeyList {
-	list := ops.KeyList{Name: name, Title: title}
-	for _, key := range slices.Sorted(slices.Values(keys)) {
-		list.Keys = append(list.Keys, ops.FormatKey(key))
-	}
-	return list
+	return ops.KeyList{Name: name, Title: title, Keys: lists.Map(slices.Sorted(slices.Values(keys)), ops.FormatKey)}
 }
 
 // CountUnavailableIn returns how many keys p can restore that other cannot, because other's source lacks
 // their values.
 func (p Prepared) CountUnavailableIn(other Prepared) (n int) {
 	for _, stage := range p.Stages {
-		for _, k := range stage.Keys {
-			if !other.restorable[k.Key] {
-				n++
-			}
-		}
+		n += lists.Count(stage.Keys, func(k ops.NewKey) bool { return !other.restorable[k.Key] })
 	}
 	return n
 }

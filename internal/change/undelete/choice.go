@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 )
 
@@ -126,11 +127,8 @@ type Prepared struct {
 }
 
 // Count returns the number of keys that the operation creates.
-func (p Prepared) Count() (n int) {
-	for _, stage := range p.Stages {
-		n += len(stage.Keys)
-	}
-	return n
+func (p Prepared) Count() int {
+	return lists.Sum(p.Stages, func(stage ops.KeyStage) int { return len(stage.Keys) })
 }
 
 // Prepare builds the operation that restores the keys selected by chooser. The databases must stay open until

@@ -21,6 +21,7 @@ import (
 	"sort"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/census"
 )
@@ -104,12 +105,7 @@ func (k Key) after(revision int64) []Version {
 
 // CreationAfter returns the first revision after the given one at which the key was created, or 0 if there is none.
 func (k Key) CreationAfter(revision int64) int64 {
-	for _, v := range k.after(revision) {
-		if v.Created > revision {
-			return v.Created
-		}
-	}
-	return 0
+	return lists.First(k.after(revision), func(v Version) bool { return v.Created > revision }).Created
 }
 
 // Latest returns the last version, and whether the key exists.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/undelete/cascade"
@@ -81,10 +82,7 @@ func (b ByObject) Choose(ctx context.Context, r Request) (Choice, error) {
 
 // plane returns the control plane to restore objects in, or a refusal if there are several and no prefix was given.
 func (b ByObject) plane(planes []kubernetes.ControlPlane) (plane kubernetes.ControlPlane, refusal string) {
-	var prefixes []string
-	for _, p := range planes {
-		prefixes = append(prefixes, p[0])
-	}
+	prefixes := lists.Map(planes, func(p kubernetes.ControlPlane) string { return p[0] })
 
 	switch {
 	case b.Prefix != "":
@@ -221,11 +219,8 @@ func sensitiveList(objects []cascade.Object) ops.KeyList {
 	return ops.KeyList{Name: "access", Title: "Secrets, ServiceAccounts and RBAC objects, which can revive access that was revoked", Keys: displayKeys(objects)}
 }
 
-func displayKeys(objects []cascade.Object) (keys []string) {
-	for _, o := range objects {
-		keys = append(keys, ops.FormatKey(o.Key))
-	}
-	return keys
+func displayKeys(objects []cascade.Object) []string {
+	return lists.Map(objects, func(o cascade.Object) string { return ops.FormatKey(o.Key) })
 }
 
 // resourcesOf lists the first few resource names in a stage.

@@ -3,6 +3,8 @@ package undelete
 import (
 	"cmp"
 	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // backupEnd returns the last cluster revision that the backup covers. It returns 0 if there is no backup, and
@@ -68,10 +70,7 @@ func (r Request) timeline(saved, live Keys) Keys {
 		return live
 	}
 
-	var names []string
-	for _, k := range slices.Concat(saved, live) {
-		names = append(names, k.Name)
-	}
+	names := lists.Map(slices.Concat(saved, live), func(k Key) string { return k.Name })
 	slices.Sort(names)
 
 	var joined Keys

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // GroupDiff is the difference in a resource, a namespace or a prefix.
@@ -45,11 +47,7 @@ func (m changesByName) group(name string) GroupDiff {
 }
 
 func (m changesByName) groups() []GroupDiff {
-	list := make([]GroupDiff, 0, len(m))
-	for _, name := range m.names() {
-		list = append(list, m.group(name))
-	}
-	return list
+	return lists.MapNonNil(m.names(), m.group)
 }
 
 // groupChanges aggregates the per-directory changes by control plane, resource, namespace and prefix, as a census

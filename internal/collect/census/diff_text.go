@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
 
@@ -78,10 +79,7 @@ func (t *textReport) writeDiffGroups(r *Diff) {
 	rows := longTableRows
 	if len(r.ControlPlanes) > 1 {
 		rows = shortTableRows
-		totals := make([]GroupDiff, len(r.ControlPlanes))
-		for i, p := range r.ControlPlanes {
-			totals[i] = p.GroupDiff
-		}
+		totals := lists.Map(r.ControlPlanes, func(p ControlPlaneDiff) GroupDiff { return p.GroupDiff })
 		t.writeDiffTable("CONTROL PLANE", r.kinds(), totals, maxControlPlanes)
 	}
 

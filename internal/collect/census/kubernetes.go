@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // Kubernetes summarises the data stored by all Kubernetes control planes.
@@ -44,11 +45,7 @@ func (k *Kubernetes) totals() []Group {
 	if k == nil {
 		return nil
 	}
-	totals := make([]Group, len(k.ControlPlanes))
-	for i, p := range k.ControlPlanes {
-		totals[i] = Group{Name: p.Name, Size: p.Size}
-	}
-	return totals
+	return lists.Map(k.ControlPlanes, func(p ControlPlane) Group { return Group{Name: p.Name, Size: p.Size} })
 }
 
 // planeTally sums up the directories of one control plane, or of all.

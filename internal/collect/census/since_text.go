@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // formatSizeChange formats a change in bytes with a leading plus or minus sign.
@@ -24,10 +26,7 @@ func (t *textReport) writeGrowth(g *Growth) {
 	}
 
 	if g.multiplePlanes {
-		totals := make([]Group, len(g.ControlPlanes))
-		for i, p := range g.ControlPlanes {
-			totals[i] = Group{Name: p.Name, Size: p.Size}
-		}
+		totals := lists.Map(g.ControlPlanes, func(p ControlPlaneGrowth) Group { return Group{Name: p.Name, Size: p.Size} })
 		t.writeChanges("CONTROL PLANE", totals)
 	}
 	for _, p := range g.ControlPlanes[:min(len(g.ControlPlanes), shortTableRows)] {

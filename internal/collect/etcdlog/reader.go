@@ -3,6 +3,7 @@ package etcdlog
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"errors"
 	"io"
 	"time"
@@ -130,9 +131,7 @@ func (r *reader) count(o lineKind) {
 		r.counts.TooLong++
 	case notUnderstood:
 		r.counts.NotUnderstood++
-		if r.counts.FirstNotUnderstood == 0 {
-			r.counts.FirstNotUnderstood = r.lineNumber
-		}
+		r.counts.FirstNotUnderstood = cmp.Or(r.counts.FirstNotUnderstood, r.lineNumber)
 	case noEntry:
 	}
 }

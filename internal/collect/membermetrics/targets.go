@@ -3,6 +3,7 @@ package membermetrics
 import (
 	"crypto/tls"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
@@ -25,10 +26,7 @@ type Target struct {
 // Targets returns the configured metrics URLs of the cluster or, if there are none, the
 // client URL of each member that has answered. The dialer provides the TLS configuration.
 func Targets(c config.Cluster, from []observe.MemberEndpoint, dialer *etcd.Dialer) []Target {
-	var targets []Target
-	for _, u := range c.MetricsURLs {
-		targets = append(targets, Target{URL: u, TLS: dialer.TLSConfig(u)})
-	}
+	targets := lists.Map(c.MetricsURLs, func(u string) Target { return Target{URL: u, TLS: dialer.TLSConfig(u)} })
 	if len(targets) > 0 {
 		return targets
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
@@ -247,13 +248,7 @@ func (o *Observer) sightedAt(u string, id cluster.ID) bool {
 
 // countDiscovered counts the endpoints that come from a member list. The caller must hold mu.
 func (o *Observer) countDiscovered() int {
-	n := 0
-	for _, e := range o.endpoints {
-		if e.Advertised {
-			n++
-		}
-	}
-	return n
+	return lists.Count(o.endpoints, func(e *endpoint) bool { return e.Advertised })
 }
 
 // dialDiscovered returns an endpoint for a member at a URL that it advertises, or

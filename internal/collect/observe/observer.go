@@ -14,6 +14,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -222,10 +223,7 @@ func (o *Observer) Certificates() []cluster.Certificate {
 // RefreshCertificates starts a background check of the certificates at all endpoints, metrics URLs
 // and peer URLs. The check runs at most once every few minutes.
 func (o *Observer) RefreshCertificates() {
-	var addresses []etcd.Address
-	for _, e := range o.currentEndpoints() {
-		addresses = append(addresses, e.Address)
-	}
+	addresses := lists.Map(o.currentEndpoints(), func(e *endpoint) etcd.Address { return e.Address })
 	for _, u := range o.opts.Cluster.MetricsURLs {
 		addresses = append(addresses, etcd.Address{URL: u})
 	}

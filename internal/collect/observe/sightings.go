@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -79,12 +80,7 @@ func (o *Observer) recordAnswer(e *endpoint, a cluster.Answer, at time.Time) {
 // one that the user meant to monitor.
 func (r *round) forgetStoppedClusters(v *cluster.Verdict) {
 	configured := slices.DeleteFunc(slices.Clone(r.queries), func(q *query) bool { return q.endpoint.Advertised })
-	inMainCluster := 0
-	for _, q := range configured {
-		if q.answer.Identity().Cluster == v.MainCluster {
-			inMainCluster++
-		}
-	}
+	inMainCluster := lists.Count(configured, func(q *query) bool { return q.answer.Identity().Cluster == v.MainCluster })
 
 	for _, q := range configured {
 		last, failure := q.endpoint.destination().Member.Cluster, q.answer.StatusFailure
@@ -154,9 +150,6 @@ func (o *Observer) configuredElsewhere(e *endpoint, id cluster.Identity) bool {
 	})
 }
 
-func idsOf(list []cluster.ListedMember) (ids []cluster.ID) {
-	for i := range list {
-		ids = append(ids, list[i].ID)
-	}
-	return ids
+func idsOf(list []cluster.ListedMember) []cluster.ID {
+	return lists.Map(list, func(m cluster.ListedMember) cluster.ID { return m.ID })
 }

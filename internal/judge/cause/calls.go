@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -62,10 +63,7 @@ func callCounts(d cluster.Digest) map[string]float64 {
 
 // callRate returns how many times per second clients called a method.
 func (l Load) callRate(method string) float64 {
-	if i := slices.IndexFunc(l.Calls, func(r cluster.Rate) bool { return r.Name == method }); i >= 0 {
-		return l.Calls[i].PerSecond
-	}
-	return 0
+	return lists.First(l.Calls, func(r cluster.Rate) bool { return r.Name == method }).PerSecond
 }
 
 // hasFrequentLogins reports whether clients keep logging in. Each login takes some 50 ms of CPU time.

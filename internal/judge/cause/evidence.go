@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -88,11 +89,7 @@ var loadMetrics = []string{
 // KeepLoadMetrics returns a copy of a digest that contains only the metrics that LoadBetween needs.
 func KeepLoadMetrics(d cluster.Digest) cluster.Digest {
 	kept := cluster.Digest{At: d.At, Truncated: d.Truncated, OnlyHistogramsLost: d.OnlyHistogramsLost}
-	for _, v := range d.Values {
-		if slices.Contains(loadMetrics, v.Name) {
-			kept.Values = append(kept.Values, v)
-		}
-	}
+	kept.Values = lists.Filter(d.Values, func(v cluster.DigestValue) bool { return slices.Contains(loadMetrics, v.Name) })
 	for _, h := range d.Histograms {
 		if slices.Contains(loadMetrics, h.Name) {
 			kept.Histograms = append(kept.Histograms, h)
@@ -175,11 +172,7 @@ func ProbesOf(latencies []time.Duration, timedOut int) Probes {
 	slices.Sort(latencies)
 	p.Min, p.Max = latencies[0].Seconds(), latencies[p.Count-1].Seconds()
 	p.Median, p.P90 = latencies[(p.Count-1)/2].Seconds(), latencies[(p.Count-1)*9/10].Seconds()
-	for _, l := range latencies {
-		if l.Seconds()-p.Min >= noticeableDelay {
-			p.Delayed++
-		}
-	}
+	p.Delayed = lists.Count(latencies, func(l time.Duration) bool { return l.Seconds()-p.Min >= noticeableDelay })
 	return p
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -21,9 +22,7 @@ var partitionedMember = pattern{
 	buildFinding: func(s suspect) Finding {
 		labels := s.cluster.isolatedMembers()
 		var f Finding
-		for _, label := range labels {
-			f.Figures = append(f.Figures, label+": reports that it has no leader")
-		}
+		f.Figures = lists.Map(labels, func(label string) string { return label + ": reports that it has no leader" })
 
 		if len(labels) == 1 {
 			return s.finding(f.Figures, "Member %s is cut off from its peers: it is responding but has no leader.", s.Label)
@@ -179,13 +178,8 @@ func (m Member) peerDelay() float64 {
 	return m.Linearizable.Min - m.Serializable.Min
 }
 
-func (e Evidence) voterCount() (n int) {
-	for _, m := range e.Members {
-		if !m.Learner {
-			n++
-		}
-	}
-	return n
+func (e Evidence) voterCount() int {
+	return lists.Count(e.Members, func(m Member) bool { return !m.Learner })
 }
 
 func readFigures(members ...Member) []string {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -80,10 +81,7 @@ func (e Evidence) slowestStep() float64 {
 // or logins.
 func mostlyNonKeyProposals(s suspect) bool {
 	source := s.cluster.writeSource().load()
-	others := 0.0
-	for _, m := range s.cluster.Members {
-		others += m.load().callRate("KV/DeleteRange") + m.load().callRate("KV/Txn")
-	}
+	others := lists.Sum(s.cluster.Members, func(m Member) float64 { return m.load().callRate("KV/DeleteRange") + m.load().callRate("KV/Txn") })
 
 	small := source.WrittenBytes.Or(0) < highWriteByteRate
 	return small && source.Puts.OK && max(source.Puts.Or(0), others) < source.Proposals.Or(0)/2

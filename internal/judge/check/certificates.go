@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
@@ -320,13 +321,8 @@ func findMinorityIssuers(s *detectorRun, ofPeers []cluster.Certificate) {
 		return
 	}
 
-	votes := func(a cluster.Certificate) (n int) {
-		for _, b := range ofPeers {
-			if sameIssuer(a, b) {
-				n++
-			}
-		}
-		return n
+	votes := func(a cluster.Certificate) int {
+		return lists.Count(ofPeers, func(b cluster.Certificate) bool { return sameIssuer(a, b) })
 	}
 	usual := slices.MaxFunc(ofPeers, func(a, b cluster.Certificate) int { return votes(a) - votes(b) })
 

@@ -21,6 +21,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/docs"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // ID identifies a check in the catalogue. IDs appear in JSON and in metric labels, so they must never change.
@@ -151,11 +152,7 @@ func init() {
 
 // All returns a copy of the catalogue, grouped by subject.
 func All() []Check {
-	all := make([]Check, len(catalogue))
-	for i, c := range catalogue {
-		all[i] = *c
-	}
-	return all
+	return lists.Map(catalogue, func(c *Check) Check { return *c })
 }
 
 // Check returns the catalogue entry for the ID. For an unknown ID, such as one from a later version, only the

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
@@ -98,10 +99,7 @@ func (e *Evidence) clientLoad(m *cluster.Member) cluster.Opt[float64] {
 		return cluster.Opt[float64]{}
 	}
 
-	var requests float64
-	for _, r := range rates {
-		requests += r.PerSecond
-	}
+	requests := lists.Sum(rates, func(r cluster.Rate) float64 { return r.PerSecond })
 	return cluster.Map(e.Digests[m.ID].Value(cluster.DigestWatchers), func(watchers float64) float64 { return max(requests, watchers) })
 }
 

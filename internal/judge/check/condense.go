@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -148,10 +149,7 @@ func IDsOf(f Finding) []ID { return slices.Concat([]ID{f.ID}, f.mergedIDs) }
 
 // Tags returns the IDs of a finding for text output, each in square brackets.
 func Tags(f Finding) string {
-	var tags []string
-	for _, id := range IDsOf(f) {
-		tags = append(tags, "["+string(id)+"]")
-	}
+	tags := lists.Map(IDsOf(f), func(id ID) string { return "[" + string(id) + "]" })
 	return strings.Join(tags, " ")
 }
 

@@ -3,6 +3,7 @@ package check
 import (
 	"cmp"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
@@ -19,10 +20,7 @@ func (s *Situation) ctlPrefix() string { return cmp.Or(s.Ctl, s.connection.Ctl()
 
 // at returns the connection to the given endpoints, which a member may have reported.
 func (s *Situation) at(endpoints ...string) config.Connection {
-	safe := make([]string, len(endpoints))
-	for i, endpoint := range endpoints {
-		safe[i] = cluster.SafeEndpoint(config.Unaliased(s.Config, endpoint))
-	}
+	safe := lists.Map(endpoints, func(endpoint string) string { return cluster.SafeEndpoint(config.Unaliased(s.Config, endpoint)) })
 	return s.connection.With(s.Config).At(safe...)
 }
 

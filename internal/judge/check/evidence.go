@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
@@ -54,12 +55,7 @@ type Evidence struct {
 
 // Limit returns the named threshold in its base unit. It returns 0 if the threshold is not set, which disables it.
 func Limit(thresholds []config.Threshold, name string) float64 {
-	for _, t := range thresholds {
-		if t.Name == name {
-			return t.Value
-		}
-	}
-	return 0
+	return lists.First(thresholds, func(t config.Threshold) bool { return t.Name == name }).Value
 }
 
 func (e *Evidence) limit(name string) float64 { return Limit(e.Thresholds, name) }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -41,12 +42,7 @@ func (h Health) With(more ...Finding) Health {
 
 // Reasons returns the findings that keep the cluster from being healthy, worst first.
 func (h Health) Reasons() []Finding {
-	var reasons []Finding
-	for _, f := range h.Findings {
-		if f.decidesHealth() {
-			reasons = append(reasons, f)
-		}
-	}
+	reasons := lists.Filter(h.Findings, Finding.decidesHealth)
 
 	slices.SortStableFunc(reasons, func(a, b Finding) int {
 		return cmp.Or(a.Severity.Compare(b.Severity), catalogueIndex[a.ID]-catalogueIndex[b.ID])

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
@@ -83,10 +84,7 @@ func (in *inspection) removeSettingsSteps(settings ...host.Setting) []display.St
 }
 
 func listOfSettings(settings []host.Setting) string {
-	var all []string
-	for _, s := range settings {
-		all = append(all, s.String())
-	}
+	all := lists.Map(settings, host.Setting.String)
 	return display.List(all)
 }
 

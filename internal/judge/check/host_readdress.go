@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
@@ -48,9 +49,7 @@ func (change urlChange) apply(list, prefix string) (_ string, changed bool) {
 		if u, err := host.ParseURL(text); own && err == nil && change(u) != u {
 			entry, changed = prefix+change(u).String(), true
 		}
-		if !slices.Contains(entries, entry) {
-			entries = append(entries, entry)
-		}
+		entries = lists.AppendNew(entries, entry)
 	}
 	return strings.Join(entries, ","), changed
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
@@ -260,11 +261,7 @@ func quoteUnlessSecret(s, previous host.Setting) string {
 }
 
 func (in *inspection) lookupEnvVariable(name string) (host.Setting, bool) {
-	i := slices.IndexFunc(in.Settings.All, func(s host.Setting) bool { return s.Form == host.Variable && s.Name == name })
-	if i < 0 {
-		return host.Setting{}, false
-	}
-	return in.Settings.All[i], true
+	return lists.Find(in.Settings.All, func(s host.Setting) bool { return s.Form == host.Variable && s.Name == name })
 }
 
 func (in *inspection) checkIgnored() {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -22,10 +23,7 @@ func withFatalLines(concluded []Finding, l Logs) []Finding {
 		return concluded
 	}
 
-	var quotes []string
-	for _, line := range l.Fatal {
-		quotes = append(quotes, "Last fatal line in the log: "+line)
-	}
+	quotes := lists.Map(l.Fatal, func(line string) string { return "Last fatal line in the log: " + line })
 
 	const enough = 4
 	for _, f := range l.Findings {

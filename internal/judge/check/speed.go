@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
@@ -245,11 +246,7 @@ func inspectDiskAndCPU(_ *Situation, f Finding) []display.Step {
 // CallsForCause returns the worst finding that warrants a search for the cause of slowness, and whether there is one.
 func (h Health) CallsForCause() (Finding, bool) {
 	reasons := h.Reasons()
-	i := slices.IndexFunc(reasons, func(f Finding) bool {
+	return lists.Find(reasons, func(f Finding) bool {
 		return slices.Contains([]ID{QuorumLost, PartitionSuspected, MemberUnconfirmed, WALFsyncSlow, BackendCommitSlow, ReadsSlow}, f.ID)
 	})
-	if i < 0 {
-		return Finding{}, false
-	}
-	return reasons[i], true
 }

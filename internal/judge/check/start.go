@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
@@ -58,9 +59,7 @@ func fatalChecks(traits Trait, runbook string, checks []Check) []Check {
 		case c.Needs == nil:
 			c.Needs = inLog
 		}
-		if c.Runbook == "" {
-			c.Runbook = runbook
-		}
+		c.Runbook = cmp.Or(c.Runbook, runbook)
 	}
 	return checks
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -110,10 +111,7 @@ func firstThatFits(texts []string) string {
 // withReasons returns two alert texts for a failure at the given endpoints: one with the failure reasons, if
 // there are any, and one without.
 func withReasons(what string, failed ...cluster.EndpointFailure) []string {
-	var reasons []string
-	for _, f := range failed {
-		reasons = append(reasons, f.Failure.Short())
-	}
+	reasons := lists.Map(failed, func(f cluster.EndpointFailure) string { return f.Failure.Short() })
 	if len(reasons) == 0 {
 		return []string{what + "."}
 	}

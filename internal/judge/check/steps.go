@@ -7,6 +7,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/docs"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -194,12 +195,7 @@ func (s *Situation) membersWith(id ID) (labels []string) {
 
 // member returns the member with the given label, or nil if it was not observed.
 func (e *Evidence) member(label string) *cluster.Member {
-	for i := range e.Verdict.Members {
-		if m := &e.Verdict.Members[i]; m.Label == label {
-			return m
-		}
-	}
-	return nil
+	return lists.FirstInPlace(e.Verdict.Members, func(m *cluster.Member) bool { return m.Label == label })
 }
 
 // onHostPhrase returns the opening phrase for a step to be run on a member's host.

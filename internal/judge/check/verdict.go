@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -23,11 +24,7 @@ func Conclude(findings []Finding) []Finding {
 	}
 	slices.SortStableFunc(nodes, readingOrder)
 
-	concluded := make([]Finding, len(nodes))
-	for i, n := range nodes {
-		concluded[i] = n.Finding
-	}
-	return concluded
+	return lists.MapNonNil(nodes, func(n *node) Finding { return n.Finding })
 }
 
 // SplitFaultsAndRemarks separates the result of Conclude into the findings that belong to a fault and the remarks.

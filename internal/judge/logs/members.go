@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcdlog"
 )
 
@@ -169,12 +170,7 @@ func (ms *memberTracker) identify(current *member, id string) *member {
 }
 
 func (ms *memberTracker) withID(id string) *member {
-	for _, m := range ms.all {
-		if m.id == id {
-			return m
-		}
-	}
-	return nil
+	return lists.First(ms.all, func(m *member) bool { return m.id == id })
 }
 
 func (ms *memberTracker) distinct() []*member {

@@ -3,6 +3,8 @@ package logs
 import (
 	"cmp"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // processState is the state of a member's process after the lines that have been read.
@@ -39,11 +41,7 @@ func (s processState) followedBy(next processState) processState {
 
 // states returns a copy of the members' states, for keepLatest.
 func (ms *memberTracker) states() []processState {
-	all := make([]processState, len(ms.all))
-	for i, m := range ms.all {
-		all[i] = m.processState
-	}
-	return all
+	return lists.MapNonNil(ms.all, func(m *member) processState { return m.processState })
 }
 
 // keepLatest restores the states that an older file has overwritten. A shell lists etcd.log before etcd.log.1.

@@ -11,6 +11,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/cause"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
@@ -194,12 +195,7 @@ func peerNounPhrase(label string) string {
 
 // describeUnknown describes slowness that no pattern explains, and suggests which causes remain possible.
 func (a *Analysis) describeUnknown(e *causeEvidence, total *symptoms) string {
-	var troubled []*member
-	for _, m := range e.symptoms.members() {
-		if e.symptoms[m].symptomCount() > 0 {
-			troubled = append(troubled, m)
-		}
-	}
+	troubled := lists.Filter(e.symptoms.members(), func(m *member) bool { return e.symptoms[m].symptomCount() > 0 })
 	all := len(a.members.distinct())
 
 	text := "The log does not show why "

@@ -10,6 +10,8 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // A Hazard is a set of record files, written by earlier versions of etcd-monitor, that mislead another backup tool.
@@ -110,10 +112,7 @@ func siblingFiles(ctx context.Context, backend Backend, name string) ([]File, er
 	}
 
 	entries, err := os.ReadDir(filepath.Dir(backend.Path(name)))
-	var files []File
-	for _, e := range entries {
-		files = append(files, File{Name: path.Join(path.Dir(name), e.Name())})
-	}
+	files := lists.Map(entries, func(e os.DirEntry) File { return File{Name: path.Join(path.Dir(name), e.Name())} })
 	return files, err
 }
 

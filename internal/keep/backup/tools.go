@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // A backupTool is another program that lists, dates and prunes backups by its own rules. Files that we write
@@ -73,12 +74,7 @@ func toolByName(backend Backend, name string) *backupTool {
 		return nil
 	}
 
-	for _, t := range tools {
-		if t.backup.MatchString(full) {
-			return t
-		}
-	}
-	return nil
+	return lists.First(tools, func(t *backupTool) bool { return t.backup.MatchString(full) })
 }
 
 // toolOf returns the tool that a record next to the file would mislead, or nil. That is the tool that created

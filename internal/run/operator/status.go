@@ -13,6 +13,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/api/etcd/v1alpha1"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
@@ -35,9 +36,7 @@ func healthStatus(a *clusterReport) metav1.ConditionStatus {
 func (a *clusterReport) message() string {
 	var ids []string
 	for _, f := range a.Findings {
-		if !slices.Contains(ids, string(f.ID)) {
-			ids = append(ids, string(f.ID))
-		}
+		ids = lists.AppendNew(ids, string(f.ID))
 	}
 	if len(ids) == 0 {
 		return a.Summary

@@ -9,6 +9,7 @@ import (
 
 	"github.com/prometheus/common/version"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
@@ -91,10 +92,7 @@ func (a *api) thresholds(_ *apiRequest, view *fleet.View) (any, error) {
 	if f := a.Configuration(); f != nil {
 		origins = f.ThresholdOrigins(view.Verdict.Cluster)
 	}
-	list := []threshold{}
-	for _, t := range view.Thresholds {
-		list = append(list, threshold{t.Name, t.Value, origins[t.Name].String()})
-	}
+	list := lists.MapNonNil(view.Thresholds, func(t config.Threshold) threshold { return threshold{t.Name, t.Value, origins[t.Name].String()} })
 	return struct {
 		Cluster    string      `json:"cluster"`
 		Thresholds []threshold `json:"thresholds"`

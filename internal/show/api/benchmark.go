@@ -8,6 +8,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark"
 	"github.com/etcd-monitor/etcd-monitor/benchmark/jobs"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
@@ -173,7 +174,7 @@ func (a *api) awaitBenchmark(w http.ResponseWriter, r *http.Request, run jobs.Ru
 
 // runOf returns the current state of a run.
 func (a *api) runOf(id string, fallback jobs.Run) jobs.Run {
-	if run, ok := find(a.Benchmarks.Runs(), func(r jobs.Run) bool { return r.ID == id }); ok {
+	if run, ok := lists.Find(a.Benchmarks.Runs(), func(r jobs.Run) bool { return r.ID == id }); ok {
 		return run
 	}
 	return fallback

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
@@ -46,9 +47,7 @@ func eventOf(e *store.Event) eventJSON {
 // eventFilter parses the parameters that the list and the stream have in common.
 func (q *apiRequest) eventFilter() (store.EventFilter, func(*store.Event) bool) {
 	var f store.EventFilter
-	for _, word := range q.listParam("type", eventTypes()...) {
-		f.Types = append(f.Types, store.EventType(word))
-	}
+	f.Types = lists.Map(q.listParam("type", eventTypes()...), func(word string) store.EventType { return store.EventType(word) })
 	severities := q.listParam("severity", string(store.Info), string(store.Warning), string(store.Critical))
 	f.Clusters = q.clusters()
 	f.After = q.eventID("after", q.stringParam("after"))
@@ -59,11 +58,7 @@ func (q *apiRequest) eventFilter() (store.EventFilter, func(*store.Event) bool) 
 }
 
 func eventTypes() []string {
-	names := make([]string, len(store.EventTypes))
-	for i, t := range store.EventTypes {
-		names[i] = string(t)
-	}
-	return names
+	return lists.Map(store.EventTypes, func(t store.EventType) string { return string(t) })
 }
 
 // eventID parses an event ID from a parameter or header. It returns 0 if the value is empty.

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
@@ -67,10 +68,7 @@ func (q *apiRequest) period() (from, to time.Time) {
 // history returns history from memory, and older history from the archive if there is
 // one. With a step, each point covers the time until the next point.
 func (a *api) history(q *apiRequest) (any, error) {
-	names := make([]string, len(historyMetrics))
-	for i, c := range historyMetrics {
-		names[i] = c.name
-	}
+	names := lists.Map(historyMetrics, func(c historyMetric) string { return c.name })
 
 	wanted := q.listParam("metric", names...)
 	from, to := q.period()

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net/http"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
@@ -78,7 +79,7 @@ func (a *api) clusterToChange(r *http.Request, name string, membership bool) (co
 
 // configOf returns the configuration of a cluster; ok is false if there is none.
 func (a *api) configOf(name string) (c config.Cluster, ok bool) {
-	return find(a.Fleet.Configs(), func(c config.Cluster) bool { return c.Name == name })
+	return lists.Find(a.Fleet.Configs(), func(c config.Cluster) bool { return c.Name == name })
 }
 
 func callerName(r *http.Request) string { return cmp.Or(httpserver.CallerOf(r.Context()).Name, "api") }
@@ -101,7 +102,7 @@ var errNoOperation = newProblem(http.StatusNotFound, "", "there is no such opera
 
 // jobOf returns an operation that the caller may see.
 func (a *api) jobOf(id string) (job ops.Job, ok bool) {
-	return find(a.Operations.List(), func(j ops.Job) bool { return j.ID == id })
+	return lists.Find(a.Operations.List(), func(j ops.Job) bool { return j.ID == id })
 }
 
 // redacted removes the key prefixes from an operation unless the caller of r may change the cluster.
@@ -113,10 +114,7 @@ func (a *api) redacted(r *http.Request, job ops.Job) ops.Job {
 }
 
 func (a *api) operations(q *apiRequest) (any, error) {
-	var list []ops.Job
-	for _, job := range a.Operations.List() {
-		list = append(list, a.redacted(q.Request, job))
-	}
+	list := lists.Map(a.Operations.List(), func(job ops.Job) ops.Job { return a.redacted(q.Request, job) })
 	return struct {
 		Operations []ops.Job `json:"operations"`
 		Count      int       `json:"count"`

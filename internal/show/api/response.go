@@ -8,7 +8,6 @@ import (
 	"hash/maphash"
 	"math"
 	"net/http"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -192,14 +191,6 @@ func first[T any](list []T) cluster.Opt[T] {
 		return cluster.Opt[T]{}
 	}
 	return cluster.Known(list[0])
-}
-
-// find returns the first element of a list that matches.
-func find[T any](list []T, match func(T) bool) (found T, ok bool) {
-	if i := slices.IndexFunc(list, match); i >= 0 {
-		return list[i], true
-	}
-	return found, false
 }
 
 // nullableFinite is like nullable, for numbers that may be infinite, which JSON cannot express.

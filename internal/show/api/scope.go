@@ -11,6 +11,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark"
 	"github.com/etcd-monitor/etcd-monitor/benchmark/jobs"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -148,15 +149,15 @@ func (f scopedFleet) Configs() []config.Cluster {
 }
 
 func (f scopedFleet) Views(ctx context.Context) []fleet.View {
-	return mapEach(filterVisible(f.visible, f.all.Views(ctx), clusterOfView), f.redacted)
+	return lists.Map(filterVisible(f.visible, f.all.Views(ctx), clusterOfView), f.redacted)
 }
 
 func (f scopedFleet) Latest() []fleet.View {
-	return mapEach(filterVisible(f.visible, f.all.Latest(), clusterOfView), f.redacted)
+	return lists.Map(filterVisible(f.visible, f.all.Latest(), clusterOfView), f.redacted)
 }
 
 func (f scopedFleet) Recent(ctx context.Context, maxAge time.Duration) []fleet.View {
-	return mapEach(filterVisible(f.visible, f.all.Recent(ctx, maxAge), clusterOfView), f.redacted)
+	return lists.Map(filterVisible(f.visible, f.all.Recent(ctx, maxAge), clusterOfView), f.redacted)
 }
 
 func (f scopedFleet) View(ctx context.Context, name string) (fleet.View, error) {

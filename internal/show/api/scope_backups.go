@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
@@ -42,26 +43,18 @@ func (f scopedFleet) redacted(v fleet.View) fleet.View {
 
 	hideNote := func(n backup.Note) backup.Note { return backup.Note{Reason: n.Reason, Text: withheld} }
 	b := *v.Backups
-	b.LeftOut, b.Unread = mapEach(b.LeftOut, hideNote), mapEach(b.Unread, hideNote)
-	b.Hazards = mapEach(b.Hazards, func(backup.Hazard) backup.Hazard { return backup.Hazard{Text: check.BackupsEndangered.Check().Meaning} })
+	b.LeftOut, b.Unread = lists.Map(b.LeftOut, hideNote), lists.Map(b.Unread, hideNote)
+	b.Hazards = lists.Map(b.Hazards, func(backup.Hazard) backup.Hazard { return backup.Hazard{Text: check.BackupsEndangered.Check().Meaning} })
 	if !b.OK {
 		b.Failure = withheld
 	}
 	v.Backups = &b
 
-	v.Health.Findings = mapEach(v.Health.Findings, func(found check.Finding) check.Finding {
+	v.Health.Findings = lists.Map(v.Health.Findings, func(found check.Finding) check.Finding {
 		if found.ID == check.BackupsUnreadable || found.ID == check.BackupsEndangered {
 			found.Text = found.ID.Check().Meaning + " " + withheld
 		}
 		return found
 	})
 	return v
-}
-
-// mapEach returns a new list with the result of change for each element.
-func mapEach[T any](list []T, change func(T) T) (changed []T) {
-	for _, element := range list {
-		changed = append(changed, change(element))
-	}
-	return changed
 }

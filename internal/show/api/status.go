@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
@@ -186,11 +187,9 @@ func (a *api) findings(view *fleet.View) []check.Finding {
 }
 
 func errorsOf(v *cluster.Verdict) []endpointError {
-	list := []endpointError{}
-	for _, f := range v.Failed {
-		list = append(list, endpointError{Endpoint: f.Endpoint, Member: f.Member, Reason: f.Failure.Reason, Message: f.Failure.Help()})
-	}
-	return list
+	return lists.MapNonNil(v.Failed, func(f cluster.EndpointFailure) endpointError {
+		return endpointError{Endpoint: f.Endpoint, Member: f.Member, Reason: f.Failure.Reason, Message: f.Failure.Help()}
+	})
 }
 
 // memberCount counts voters and learners, started or not.
@@ -272,13 +271,7 @@ func (a *api) leaderChanges(q *apiRequest, name string) ([]cluster.Change, error
 }
 
 func countSince(changes []cluster.Change, since time.Time) int {
-	n := 0
-	for _, c := range changes {
-		if c.At.After(since) {
-			n++
-		}
-	}
-	return n
+	return lists.Count(changes, func(c cluster.Change) bool { return c.At.After(since) })
 }
 
 // clusterSummary is a cluster in the list of clusters.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
@@ -61,11 +62,9 @@ func BackupLocationOf(v *fleet.View) BackupLocation {
 }
 
 func backupNotes(notes []backup.Note) []BackupNote {
-	all := make([]BackupNote, len(notes))
-	for i, n := range notes {
-		all[i] = BackupNote{File: n.File, Reason: string(n.Reason), Text: n.Text}
-	}
-	return all
+	return lists.MapNonNil(notes, func(n backup.Note) BackupNote {
+		return BackupNote{File: n.File, Reason: string(n.Reason), Text: n.Text}
+	})
 }
 
 // maxListedNotes is the maximum number of unread files, and of skipped files, that a text or Markdown report lists.

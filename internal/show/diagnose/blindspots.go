@@ -2,6 +2,7 @@ package diagnose
 
 import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
@@ -18,11 +19,9 @@ type BlindSpot struct {
 
 // BlindSpotsOf lists the checks that could not be performed. The result is never nil.
 func BlindSpotsOf(v *fleet.View) []BlindSpot {
-	all := []BlindSpot{}
-	for _, b := range v.BlindSpots {
-		all = append(all, BlindSpot{Subject: b.Subject, Member: b.Member, Where: b.Where, Reason: b.Reason, Message: b.Text(), Error: b.Err})
-	}
-	return all
+	return lists.MapNonNil(v.BlindSpots, func(b cluster.BlindSpot) BlindSpot {
+		return BlindSpot{Subject: b.Subject, Member: b.Member, Where: b.Where, Reason: b.Reason, Message: b.Text(), Error: b.Err}
+	})
 }
 
 // Unchecked is a group of blind spots with the same description, and the advice on how to remove them.

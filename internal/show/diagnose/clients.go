@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
@@ -64,11 +65,7 @@ func requestRatesOf(u fleet.Usage, rates []fleet.Rate) []Request {
 	if !u.Requests.OK {
 		return nil
 	}
-	all := make([]Request, len(rates))
-	for i, r := range rates {
-		all[i] = Request{r.Name, round(r.PerSecond), round(r.Failed)}
-	}
-	return all
+	return lists.MapNonNil(rates, func(r fleet.Rate) Request { return Request{r.Name, round(r.PerSecond), round(r.Failed)} })
 }
 
 func rounded(v cluster.Opt[float64]) *float64 {
@@ -136,10 +133,7 @@ func formatInteger(n *float64) string {
 // DescribeAPIServers returns a sentence that maps etcd client versions to the Kubernetes versions of the API
 // servers, or "" if there are no API servers.
 func DescribeAPIServers(servers []check.APIServers) string {
-	var parts []string
-	for _, s := range servers {
-		parts = append(parts, fmt.Sprintf("%s is Kubernetes %s", s.Client, s.Kubernetes))
-	}
+	parts := lists.Map(servers, func(s check.APIServers) string { return fmt.Sprintf("%s is Kubernetes %s", s.Client, s.Kubernetes) })
 	if len(parts) == 0 {
 		return ""
 	}

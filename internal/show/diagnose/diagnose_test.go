@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
@@ -99,7 +100,7 @@ func TestUnrelatedAdviceIsHiddenDuringFault(t *testing.T) {
 	old := checktest.WithVersion("3.6.8")
 	for _, seconds := range []float64{0.001, 3} {
 		r := reportOf(checktest.Of(old, old, old, old).With(checktest.ReadsTake(30, seconds, "m1")))
-		even := filterFindings(r.Findings, func(f check.Finding) bool { return f.ID == check.EvenVoters })[0]
+		even := lists.Filter(r.Findings, func(f check.Finding) bool { return f.ID == check.EvenVoters })[0]
 
 		text := textOf(t, r)
 		for _, advice := range []string{r.Upgrades[0].To + " or later", r.Versions[0].Text, even.Steps[0].Text} {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
@@ -44,9 +45,7 @@ type DiskLatency struct {
 
 func memberOf(e *check.Evidence, m *cluster.Member, health cluster.HealthState) Member {
 	out := Member{Name: m.Label, ID: m.ID.String(), Role: "voter", Health: health, Lag: m.Lag.Ptr()}
-	for _, kind := range m.Raised() {
-		out.Alarms = append(out.Alarms, cluster.SafeLabel(kind))
-	}
+	out.Alarms = lists.Map(m.Raised(), cluster.SafeLabel)
 	if st := m.Status; st != nil {
 		out.Version, out.Role = cluster.SafeLabel(st.Version), "follower"
 		out.DatabaseSize, out.DatabaseInUse = floatPtr(st.DBSize), floatPtr(st.DBInUse)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
@@ -203,7 +204,7 @@ func (r Report) shouldHideSteps(remark check.Finding) bool {
 
 func (r Report) knownIssuesSection(remarks []check.Finding) display.Section {
 	s := display.Section{Title: "Known issues in these versions (as of " + r.VersionsAsOf + ")"}
-	all := filterFindings(remarks, IsVersionFinding)
+	all := lists.Filter(remarks, IsVersionFinding)
 	var steps []display.Step
 	for _, f := range all {
 		if f.Severity == cluster.Critical || !r.hasUrgentFault() {
@@ -237,9 +238,5 @@ func (r Report) upgradeSection() display.Section {
 }
 
 func (r Report) logSection() display.Section {
-	s := display.Section{Title: "Logs"}
-	for _, note := range r.LogNotes {
-		s.Items = append(s.Items, display.Item{Text: note})
-	}
-	return s
+	return display.Section{Title: "Logs", Items: lists.Map(r.LogNotes, func(note string) display.Item { return display.Item{Text: note} })}
 }

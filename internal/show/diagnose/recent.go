@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
@@ -62,10 +63,7 @@ func (r *Report) AddExporter(seen Exporter) {
 	}
 	noteRestarts(r.Exporter.Events, r.starts)
 
-	var facts []check.Finding
-	for _, f := range seen.Findings {
-		facts = append(facts, f.asFinding())
-	}
+	facts := lists.Map(seen.Findings, ExporterFinding.asFinding)
 
 	known := slices.Concat(r.Findings, facts)
 	for _, f := range seen.Findings {

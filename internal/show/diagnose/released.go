@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/cause"
@@ -25,11 +26,9 @@ type Reason struct {
 }
 
 func reasonsOf(h check.Health) []Reason {
-	all := []Reason{}
-	for _, f := range h.Reasons() {
-		all = append(all, Reason{Code: f.ID, Severity: f.Severity, Member: f.Member, Text: f.Text, Runbook: f.ID.Check().Alert})
-	}
-	return all
+	return lists.MapNonNil(h.Reasons(), func(f check.Finding) Reason {
+		return Reason{Code: f.ID, Severity: f.Severity, Member: f.Member, Text: f.Text, Runbook: f.ID.Check().Alert}
+	})
 }
 
 // Cause is a probable reason why a cluster is slow, stalls or loses its leader.
@@ -84,7 +83,7 @@ func IsVersionFinding(f check.Finding) bool {
 // VersionsOf returns the findings about versions, the worst first. It is empty, not nil, if there are none.
 func VersionsOf(findings []check.Finding) []VersionFinding {
 	all := []VersionFinding{}
-	for _, f := range filterFindings(findings, IsVersionFinding) {
+	for _, f := range lists.Filter(findings, IsVersionFinding) {
 		all = append(all, VersionFinding{ID: f.ID, Severity: f.Severity, Members: f.Members, Text: f.Text, Link: f.Link})
 	}
 
@@ -101,11 +100,7 @@ type Upgrade struct {
 
 // UpgradesOf returns the upgrade path to the newest version. The result is never nil.
 func UpgradesOf(e *check.Evidence) []Upgrade {
-	all := []Upgrade{}
-	for _, u := range e.Upgrades() {
-		all = append(all, Upgrade{To: u.To.String(), Text: u.Text, Link: u.Link})
-	}
-	return all
+	return lists.MapNonNil(e.Upgrades(), func(u check.Upgrade) Upgrade { return Upgrade{To: u.To.String(), Text: u.Text, Link: u.Link} })
 }
 
 // fillDerivedLists derives the report's CertificateMismatches, Access, Advice and Next lists from its findings.
@@ -139,8 +134,4 @@ func asAdvice(f check.Finding) display.Step {
 		return display.Step{Text: f.Text, Commands: []string{}}
 	}
 	return display.Step{Text: strings.TrimSpace(f.Text + " " + f.Steps[0].Text), Commands: f.Steps[0].AsReleased().Commands}
-}
-
-func filterFindings(findings []check.Finding, are func(check.Finding) bool) []check.Finding {
-	return slices.DeleteFunc(slices.Clone(findings), func(f check.Finding) bool { return !are(f) })
 }

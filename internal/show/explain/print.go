@@ -14,6 +14,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/logs"
@@ -144,9 +145,7 @@ func versionSection(versions []check.Finding) display.Section {
 		} else {
 			s.Items = append(s.Items, itemOf(f))
 		}
-		if next := "Next: " + check.NextStep(f, versions).String(); !slices.Contains(steps, next) {
-			steps = append(steps, next)
-		}
+		steps = lists.AppendNew(steps, "Next: "+check.NextStep(f, versions).String())
 	}
 
 	if bugs > 0 {
@@ -159,9 +158,7 @@ func versionSection(versions []check.Finding) display.Section {
 
 func inputSection(r logs.Report) display.Section {
 	s := display.Section{Title: "Input"}
-	for _, in := range r.Inputs {
-		s.Items = append(s.Items, display.Item{Text: in.Name + ", " + in.Describe()})
-	}
+	s.Items = lists.Map(r.Inputs, func(in logs.Input) display.Item { return display.Item{Text: in.Name + ", " + in.Describe()} })
 	if !r.From.IsZero() {
 		s.Items = append(s.Items, display.Item{Text: "Period: " + formatTimeRange(r.From, r.To) + " UTC"})
 	}
@@ -239,9 +236,6 @@ func formatTimeRange(from, to time.Time) string {
 	return first + " to " + last
 }
 
-func textItems(texts []string) (items []display.Item) {
-	for _, text := range texts {
-		items = append(items, display.Item{Text: text})
-	}
-	return items
+func textItems(texts []string) []display.Item {
+	return lists.Map(texts, func(text string) display.Item { return display.Item{Text: text} })
 }

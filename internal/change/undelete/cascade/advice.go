@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // DirectWriteWarning is the warning shown whenever Kubernetes objects are written directly to etcd.
@@ -17,20 +18,16 @@ const DirectWriteWarning = "The objects are written directly to etcd. " +
 // Sensitive returns the objects whose restoration can reinstate revoked access. For example, a
 // ServiceAccount's tokens become valid again once it exists with its old UID.
 func Sensitive(objects []Object) []Object {
-	return filter(objects, func(o Object) bool {
+	return lists.Filter(objects, func(o Object) bool {
 		return o.Resource == kubernetes.Secrets || o.Resource == serviceAccounts ||
 			slices.Contains([]string{"rbac.authorization.k8s.io", "oauth.openshift.io", "user.openshift.io"}, o.Resource.Group)
 	})
 }
 
-func filter(objects []Object, keep func(Object) bool) []Object {
-	return slices.DeleteFunc(slices.Clone(objects), func(o Object) bool { return !keep(o) })
-}
-
 func (p *planner) advice(objects []Object, before int64) []string {
 	advice := []string{DirectWriteWarning}
 	about := func(text string, keep func(Object) bool) {
-		if found := filter(objects, keep); len(found) > 0 {
+		if found := lists.Filter(objects, keep); len(found) > 0 {
 			advice = append(advice, "For "+listNames(found)+": "+text)
 		}
 	}
@@ -79,7 +76,7 @@ func (p *planner) racesWithDiscovery() func(Object) bool {
 // allocationAdvice warns that restored Services keep their old addresses and node ports, which the API server
 // may reassign.
 func allocationAdvice(objects []Object) []string {
-	found := filter(objects, func(o Object) bool {
+	found := lists.Filter(objects, func(o Object) bool {
 		return o.Resource == services && (len(o.Allocations) > 0 || o.EncryptionKey != "")
 	})
 	if len(found) == 0 {

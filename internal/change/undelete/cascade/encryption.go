@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // encryptionKeyUse records which encryption keys the cluster uses for one resource. Each resource can have its own
@@ -63,10 +64,7 @@ func CheckEncryption(cluster *History, plane kubernetes.ControlPlane, objects []
 }
 
 func describeUnusedKey(subject string, resource kubernetes.Resource, use encryptionKeyUse) string {
-	var inUse []string
-	for _, key := range slices.Sorted(maps.Keys(use.liveKeys)) {
-		inUse = append(inUse, fmt.Sprintf("%q", cmp.Or(key, "identity")))
-	}
+	inUse := lists.Map(slices.Sorted(maps.Keys(use.liveKeys)), func(key string) string { return fmt.Sprintf("%q", cmp.Or(key, "identity")) })
 	return fmt.Sprintf("values are %s, but no existing object is stored that way (in use: %s). "+
 		"If the API server cannot read one of these values, it cannot list any %s",
 		subject, cmp.Or(strings.Join(inUse, ", "), "unknown"), resource)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // planner compares the chosen objects with the cluster's current state to decide which of them can be restored.
@@ -200,10 +201,7 @@ func (p *planner) pendingGCRefusals() []string {
 // listNames formats the names of the first few objects and counts the rest.
 func listNames(objects []Object) string {
 	const most = 3
-	var names []string
-	for _, o := range objects[:min(most, len(objects))] {
-		names = append(names, o.String())
-	}
+	names := lists.Map(objects[:min(most, len(objects))], Object.String)
 
 	text := strings.Join(names, ", ")
 	if len(objects) > most {

@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"database/sql"
@@ -107,10 +108,7 @@ func New(c config.Storage, log *slog.Logger) (*History, error) {
 
 // Name returns the name of the database for logs.
 func (h *History) Name() string {
-	if h.config.Path != "" {
-		return h.config.Path
-	}
-	return "postgresql"
+	return cmp.Or(h.config.Path, "postgresql")
 }
 
 // countDropped counts a row that was dropped because the queue was full. The caller

@@ -16,6 +16,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
@@ -201,10 +202,7 @@ func (in *importer) add(l *line) error {
 }
 
 func joinWithCommas[T ~string](list []T) string {
-	texts := make([]string, len(list))
-	for i, t := range list {
-		texts[i] = string(t)
-	}
+	texts := lists.Map(list, func(t T) string { return string(t) })
 	return strings.Join(texts, ", ")
 }
 
@@ -307,10 +305,7 @@ func (in *importer) ensureTable(ctx context.Context, l *rollupLevel) error {
 
 func (in *importer) writeSums(ctx context.Context, l *rollupLevel, rows []sumRow) error {
 	h := in.h
-	var points []pointRow
-	for _, r := range rows {
-		points = append(points, r.pointRow)
-	}
+	points := lists.Map(rows, func(r sumRow) pointRow { return r.pointRow })
 	if err := h.prepare(ctx, l, points); err != nil {
 		return err
 	}

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // rollupLevel is one of the stored resolutions. Each has its own table.
@@ -64,10 +66,7 @@ func (h *History) storedLevels(ctx context.Context) ([]rollupLevel, error) {
 		return nil, err
 	}
 
-	var steps []time.Duration
-	for _, l := range h.levels[1:] {
-		steps = append(steps, time.Duration(l.step)*time.Second)
-	}
+	steps := lists.Map(h.levels[1:], func(l rollupLevel) time.Duration { return time.Duration(l.step) * time.Second })
 	for _, table := range tables {
 		step, _ := strconv.ParseInt(strings.TrimPrefix(table, sumsPrefix), 10, 64)
 		if step > 0 && step <= maxStep && table == fmt.Sprint(sumsPrefix, step) {

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
@@ -163,20 +164,14 @@ func (h *History) markParents(ctx context.Context, tx *sql.Tx, step int64, rows 
 		return nil
 	}
 
-	var times []int64
-	for _, r := range rows {
-		times = append(times, stepStart(r.at, parent.step))
-	}
+	times := lists.Map(rows, func(r pointRow) int64 { return stepStart(r.at, parent.step) })
 	return markForRollup(ctx, tx, parent.step, times)
 }
 
 // onPointConflict returns the ON CONFLICT clause for points. If two processes monitored the same member at
 // the same time, the values from the process that could reach the member take precedence.
 func onPointConflict() string {
-	var updates []string
-	for _, c := range metricColumns {
-		updates = append(updates, c+" = excluded."+c)
-	}
+	updates := lists.Map(metricColumns, func(c string) string { return c + " = excluded." + c })
 	return "ON CONFLICT (series, at) DO UPDATE SET " + strings.Join(updates, ", ") + // up (1) beats down (0), which beats unknown (NULL)
 		" WHERE (coalesce(excluded.up, -1), coalesce(excluded.confirmed, -1)) > (coalesce(etcd_points.up, -1), coalesce(etcd_points.confirmed, -1))"
 }

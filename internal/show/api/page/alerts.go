@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/show/alert"
 )
 
@@ -141,9 +142,6 @@ func alertRowOf(a alert.Alert, silenced bool, now time.Time) alertRow {
 }
 
 func silenceText(s alert.Silence, now time.Time) string {
-	var what []string
-	for _, m := range s.Conditions() {
-		what = append(what, m.String())
-	}
+	what := lists.Map(s.Conditions(), alert.Matcher.String)
 	return "Silenced until " + formatTime(s.EndsAt, now) + " by " + s.CreatedBy + ": " + cmp.Or(display.List(what), "everything") + ". " + s.Comment
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
@@ -205,10 +206,7 @@ func quorumFact(view *fleet.View) fact {
 
 func leaderFact(view *fleet.View, events []store.Event, now time.Time) fact {
 	v := &view.Verdict
-	var leaders []string
-	for _, half := range cluster.SplitBrainSides(v) {
-		leaders = append(leaders, half.Leader)
-	}
+	leaders := lists.Map(cluster.SplitBrainSides(v), func(half cluster.SplitBrainSide) string { return half.Leader })
 	if len(leaders) > 1 {
 		return fact{Name: "Leaders", Value: display.List(leaders), Note: "split brain", State: cluster.Unhealthy}
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/remedy"
 )
@@ -28,9 +29,7 @@ func remediesOf(r remedy.Report, now time.Time) remedies {
 	// Start with the outcomes stored in etcd, then add this process's failures, which may not have been stored.
 	outcomes := slices.Clone(r.Outcomes[max(0, len(r.Outcomes)-maxShownOutcomes):])
 	for _, failure := range r.Failures {
-		if !slices.Contains(outcomes, failure) {
-			outcomes = append(outcomes, failure)
-		}
+		outcomes = lists.AppendNew(outcomes, failure)
 	}
 	slices.SortStableFunc(outcomes, func(a, b remedy.Outcome) int { return b.Begun.Compare(a.Begun) })
 

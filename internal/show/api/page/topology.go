@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
@@ -169,9 +170,6 @@ func describeNodes(nodes []node) string {
 		}
 		by[n.Note] = append(by[n.Note], n.Name)
 	}
-	var text []string
-	for _, note := range notes {
-		text = append(text, display.List(by[note])+": "+cmp.Or(note, "follower")+".")
-	}
+	text := lists.Map(notes, func(note string) string { return display.List(by[note]) + ": " + cmp.Or(note, "follower") + "." })
 	return strings.Join(text, " ")
 }

@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
@@ -131,12 +132,7 @@ func first(names []string) string {
 }
 
 func (m Model) report() *diagnose.Report {
-	for i := range m.Reports {
-		if m.Reports[i].Cluster == m.Cluster {
-			return &m.Reports[i]
-		}
-	}
-	return nil
+	return lists.FirstInPlace(m.Reports, func(r *diagnose.Report) bool { return r.Cluster == m.Cluster })
 }
 
 func (m Model) member() *diagnose.Member {
@@ -144,12 +140,7 @@ func (m Model) member() *diagnose.Member {
 	if r == nil {
 		return nil
 	}
-	for i := range r.Members {
-		if r.Members[i].Name == m.Member {
-			return &r.Members[i]
-		}
-	}
-	return nil
+	return lists.FirstInPlace(r.Members, func(member *diagnose.Member) bool { return member.Name == m.Member })
 }
 
 // Screen renders the model as at most height lines of at most width characters.
@@ -271,9 +262,7 @@ func findingLines(r *diagnose.Report, all []check.Finding, width int) (lines []L
 
 	var ids []string
 	for _, f := range remarks {
-		if !slices.Contains(ids, string(f.ID)) {
-			ids = append(ids, string(f.ID))
-		}
+		ids = lists.AppendNew(ids, string(f.ID))
 	}
 	if len(ids) > 0 {
 		lines = append(lines, wrap("diagnose has remarks on: "+strings.Join(ids, ", "), width)...)
