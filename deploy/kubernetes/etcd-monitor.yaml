@@ -26,7 +26,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: etcd-monitor
-          image: ghcr.io/etcd-monitor/etcd-monitor:1.7.0
+          image: ghcr.io/etcd-monitor/etcd-monitor:1.8.0
           args:
             - --endpoints=https://10.0.0.1:2379,https://10.0.0.2:2379,https://10.0.0.3:2379
             - --cacert=/tls/ca.crt
