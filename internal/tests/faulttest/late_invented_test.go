@@ -34,7 +34,8 @@ func (f inventedFault) repaired() time.Duration {
 func (f inventedFault) faultySeconds(at time.Duration) float64 {
 	at = min(max(at, 0), f.repaired())
 	period := f.burst + f.gap
-	return (at/period*f.burst + min(at%period, f.burst)).Seconds()
+	whole := float64(int64(at/period)) * f.burst.Seconds()
+	return whole + min(at%period, f.burst).Seconds()
 }
 
 // samples returns what the exporter, a member and an API server report at a time since the epoch.
@@ -115,8 +116,8 @@ func TestNoPageStartsLongAfterInventedFault(t *testing.T) {
 
 	faults := []inventedFault{{share: 1, burst: 2 * time.Minute, bursts: 1, noQuorum: true}}
 	for _, share := range []float64{0.25, 1} {
-		for _, seconds := range []time.Duration{30, 120, 240, 310} {
-			faults = append(faults, inventedFault{share: share, burst: seconds * time.Second, bursts: 1})
+		for _, burst := range []time.Duration{30 * time.Second, 2 * time.Minute, 4 * time.Minute, 310 * time.Second} {
+			faults = append(faults, inventedFault{share: share, burst: burst, bursts: 1})
 		}
 	}
 
