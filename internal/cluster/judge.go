@@ -28,7 +28,7 @@ func Judge(o Observation) Verdict {
 		Truncated:   list.dropped() > 0,
 	}
 	v.SplitBrain = splitBrain(o, main, ids)
-	v.HasQuorum, v.QuorumUnknown = quorum(o, main, r, list)
+	v.HasQuorum, v.QuorumUnknown = v.quorum(o, main, r, list)
 	v.Up = endpointIsUp || IsFalse(v.HasQuorum) // A response at a last address must not replace a page with nothing.
 	v.countMembers(r, list)
 	for _, e := range r.entries {

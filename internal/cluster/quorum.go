@@ -21,7 +21,7 @@ func QuorumSize(voters int) int { return voters/2 + 1 }
 // some other advertised address is reachable from here. Without this rule, restarting etcd-monitor during an
 // outage would change the quorum's state from lost to unknown. It also counts on a member's host if no voter
 // that responds has a leader, even if a firewall hides which of the others are down.
-func quorum(o Observation, main ID, r roster, list chosenList) (Opt[bool], Unknown) {
+func (v *Verdict) quorum(o Observation, main ID, r roster, list chosenList) (Opt[bool], Unknown) {
 	if anyReadConfirmed(o.Answers, main) {
 		return Known(true), ""
 	}
@@ -68,8 +68,12 @@ func quorum(o Observation, main ID, r roster, list chosenList) (Opt[bool], Unkno
 			return Opt[bool]{}, u
 		}
 	}
+	v.quorumInferred = withoutEndpoint > 0
 	return Known(false), ""
 }
+
+// QuorumIsInferred reports whether the quorum counts as lost although some voters could not be asked.
+func QuorumIsInferred(v *Verdict) bool { return v.quorumInferred }
 
 // anyReadConfirmed reports whether an endpoint served a linearizable read, unless that endpoint is
 // known to belong to another cluster.

@@ -14,6 +14,18 @@ var (
 
 func (l list) with(m ListedMember) list { return append(l.started(), m) }
 
+// A recovery asks the operator to confirm such a loss, as it does one that is unknown.
+func TestQuorumIsInferredOnlyIfVoterWasNotAsked(t *testing.T) {
+	for want, r := range map[bool]round{
+		true:  three.round(up(m1).leaderless(2), killed(m2)),
+		false: three.round(up(m1).leaderless(2), killed(m2), killed(m3)),
+	} {
+		if v := Judge(r.Observation); QuorumIsInferred(&v) != want {
+			t.Errorf("inferred: %t, want %t", !want, want)
+		}
+	}
+}
+
 var topologies = []row{
 	{"advertised addresses that are unreachable from here: a NAT, another network", three.round(
 		up(m1).leads(2), frozen(m2).discovered(), killed(m3).discovered()), `

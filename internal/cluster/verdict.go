@@ -13,9 +13,10 @@ type Verdict struct {
 	Up bool
 	// HasQuorum is whether the cluster has a quorum. If it is unknown, QuorumUnknown gives the
 	// reason.
-	HasQuorum     Opt[bool]
-	QuorumUnknown Unknown
-	HasLeader     Opt[bool] // same as HasQuorum, because a linearizable read needs a leader
+	HasQuorum      Opt[bool]
+	QuorumUnknown  Unknown
+	quorumInferred bool      // see QuorumIsInferred
+	HasLeader      Opt[bool] // same as HasQuorum, because a linearizable read needs a leader
 	// Leader is the leader and term confirmed by a linearizable read. If there are several, the
 	// highest term wins. It is zero if there is no leader or no Status response names one.
 	Leader Claim

@@ -143,33 +143,42 @@ func WithAssumedDataDir(s Site, flag string) Site {
 // or alsoRight. A running etcd counts if it is in the site's unit or has one of the IDs, because a host may have two
 // clusters. It returns nil if the user has chosen the directory, which may be new on purpose.
 func RequireDataDir(s Site, dataDir string, ids []uint64, alsoRight ...string) []string {
+	if s.dataDirFlag == "" {
+		return nil
+	}
+
 	var exceptions []string
 	for _, dir := range alsoRight {
 		exceptions = append(exceptions, `same_path "$other_dir" `+quoted(dir))
 	}
-	return requireDataDir(s, dataDir, ids, exceptions...)
+	return append(findOtherDir(s, dataDir, ids), refuseOtherDir(s, dataDir, exceptions...)...)
 }
 
 // FollowDataDir is like [RequireDataDir], for a step that only moves away the data of the given members. It accepts
 // another directory with their data or none, which the lines in move then move aside. Those must follow the stop.
 func FollowDataDir(s Site, dataDir string, members []uint64) (check, move []string) {
-	isTheirs := `holds_member "$other_dir/member" ` + quoted(encodeIDs(members...))
-	check = requireDataDir(s, dataDir, nil, `[ ! -e "$other_dir/member" ]`, isTheirs)
-	if check == nil {
+	if s.dataDirFlag == "" {
 		return nil, nil
 	}
+
+	ids := encodeIDs(members...)
+	check = slices.Concat(
+		findOtherDir(s, dataDir, nil), []string{Call("find_data_elsewhere", dataDir, ids)},
+		refuseOtherDir(s, dataDir, `[ ! -e "$other_dir/member" ]`, `holds_member "$other_dir/member" `+quoted(ids)))
 	return append(check, `[ -z "$other_dir" ] || require_room_to_move "$other_dir"`), []string{"move_other_data"}
 }
 
 // FollowOwnDir is like [RequireDataDir] for a member that is to be restored in $own_dir. The lines change that
 // variable to the directory that the member uses, and fail if it may be another cluster's.
-func FollowOwnDir(s Site, m Resident, runningIDs []uint64) []string {
+func FollowOwnDir(s Site, plannedDir string, m Resident, runningIDs []uint64) []string {
 	if s.dataDirFlag == "" {
 		return nil
 	}
 	return append(findOtherDir(s, OwnDir, runningIDs),
+		Call("find_data_elsewhere", OwnDir, encodeIDs(m.IDs...)),
 		Call("follow_other_dir", encodeIDs(m.IDs...), m.Name),
-		`[ -z "$other_dir" ] || `+Call("fail_with_other_dir", OwnDir, s.dataDirFlag))
+		`[ -z "$other_dir" ] || `+Call("fail_with_other_dir", OwnDir, s.dataDirFlag),
+		Call("require_own_data", plannedDir, encodeIDs(m.IDs...), strings.Join(peerHosts(m), " ")))
 }
 
 // OwnDir stands for a data directory that differs between machines. [WithOwnDir] replaces it with $own_dir. It needs
@@ -184,14 +193,10 @@ func WithOwnDir(lines []string) []string {
 	return lines
 }
 
-// requireDataDir implements [RequireDataDir]. The exceptions are shell conditions on $other_dir.
-func requireDataDir(s Site, dataDir string, ids []uint64, exceptions ...string) []string {
-	if s.dataDirFlag == "" {
-		return nil
-	}
-
+// refuseOtherDir returns the lines that fail if $other_dir is set. The exceptions are shell conditions on it.
+func refuseOtherDir(s Site, dataDir string, exceptions ...string) []string {
 	isRight := strings.Join(append([]string{`[ -z "$other_dir" ]`}, exceptions...), " || ")
-	return append(findOtherDir(s, dataDir, ids), display.If("! { "+isRight+"; }", Call("fail_with_other_dir", dataDir, s.dataDirFlag))...)
+	return display.If("! { "+isRight+"; }", Call("fail_with_other_dir", dataDir, s.dataDirFlag))
 }
 
 func findOtherDir(s Site, dataDir string, ids []uint64) []string {

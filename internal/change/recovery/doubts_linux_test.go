@@ -31,7 +31,11 @@ func TestOnlyDoubtfulMachinesCanBeConfirmed(t *testing.T) {
 }
 
 func TestOnePlanRestoresMembersInTheirOwnDirectories(t *testing.T) {
-	for own, unit := range map[string]string{"m2.etcd": "", "real": "ExecStart=/bin/etcd --data-dir=" + machineRoot + "/real"} {
+	for own, unit := range map[string]string{
+		"m2.etcd":  "",
+		"real":     "ExecStart=/bin/etcd --data-dir=" + machineRoot + "/real",
+		"doubtful": "SyslogIdentifier=%n\nExecStart=/bin/etcd --data-dir=" + machineRoot + "/doubtful",
+	} {
 		site := siteOn(platform.Systemd)
 		site.DataDir = machineRoot + "/m1.etcd"
 		all := planScripts(t, restorePlan, platform.WithAssumedDataDir(site, "--flag"))
@@ -47,6 +51,23 @@ func TestOnePlanRestoresMembersInTheirOwnDirectories(t *testing.T) {
 		if state := m.state(); !strings.Contains(state, own+"/member/wal/0.wal 3") || strings.Contains(state, "m1.etcd/") {
 			t.Errorf("%s is not restored:\n%s", own, state)
 		}
+	}
+}
+
+func TestRestoreSparesAnotherClustersMemberOfTheSameName(t *testing.T) {
+	site := siteOn(platform.Systemd)
+	site.DataDir = machineRoot + "/m1.etcd"
+	prepare := planScripts(t, restorePlan, platform.WithAssumedDataDir(site, "--flag")).find(t, "m2:").block
+
+	m := newMachine(t, installStandIns(t), 0, 9)
+	m.writeData("m2.etcd", 9)
+	out, ok, changed := m.run(prepare)
+	_, code, _ := strings.Cut(out, "MACHINE_IS_RIGHT=")
+	if ok || changed || !strings.Contains(out, "m2.etcd has unknown data") {
+		t.Fatalf("succeeded %t, changed %t: %s", ok, changed, out)
+	}
+	if out, ok, _ := m.run("export MACHINE_IS_RIGHT=" + strings.Fields(code)[0] + "\n" + prepare); !ok {
+		t.Errorf("after the confirmation: %s", out)
 	}
 }
 

@@ -421,14 +421,16 @@ func TestStepsStopIfEtcdUsesAnotherDirectory(t *testing.T) {
 // One plan serves all machines, so the other members may have directories of their own.
 func TestOtherMembersDataIsMovedFromTheirOwnDirectories(t *testing.T) {
 	site := platform.WithAssumedDataDir(siteOn(platform.Systemd), "--flag")
-	m := newMachine(t, installStandIns(t), 0, 2)
-	m.writeData("real", 2)
-	m.write("unit", "ExecStart=/bin/etcd\nEnvironment=ETCD_DATA_DIR="+machineRoot+"/real\n")
+	for _, start := range []string{"/bin/etcd", "/bin/etcd $ARGS"} { // The member's ID confirms a doubtful setting.
+		m := newMachine(t, installStandIns(t), 0, 2)
+		m.writeData("real", 2)
+		m.write("unit", "ExecStart="+start+"\nEnvironment=ETCD_DATA_DIR="+machineRoot+"/real\n")
 
-	out, ok, _ := m.run(planScripts(t, forcePlan, site).find(t, "all except").block)
-	state := m.state()
-	if isMoved := strings.Contains(state, "real.old.") && !strings.Contains(state, "real/member"); !ok || !isMoved {
-		t.Error(out, state)
+		out, ok, _ := m.run(planScripts(t, forcePlan, site).find(t, "all except").block)
+		state := m.state()
+		if isMoved := strings.Contains(state, "real.old.") && !strings.Contains(state, "real/member"); !ok || !isMoved {
+			t.Error(start, out, state)
+		}
 	}
 }
 

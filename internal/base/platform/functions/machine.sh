@@ -61,14 +61,15 @@ unit_settings() { # The unit is also read directly, in case systemctl does not w
   { systemctl cat "${1:?}"; cat "$own_unit" "$own_unit".d/*.conf; } 2>/dev/null | grep -Ev '^\s*([#;]|Exec(Start\w|Stop|Reload))'
 }
 
-# Prints nothing if only systemd could tell: with a specifier, a variable, a pattern, a setting that is reset, a
-# sandbox, or a wrapper such as a container. etcd ignores all other settings if it has a configuration file.
+# Prints a question mark before each value if only systemd could tell: with a specifier, a variable, a pattern, a setting
+# that is reset, a sandbox, or a wrapper such as a container. etcd ignores all other settings if it has a configuration file.
 dirs_in_unit() {
   settings=$(unit_settings "$1"; unit_settings "$1" | files_in EnvironmentFile | sed '/^\s*#/d')
-  settings_have '^ExecStart=(\S*/)?etcd(\s|$)' || return 0
-  ! settings_have '[%$]|^EnvironmentFile.*[*?[]|^(Exec|Env)\w+=\s*$|^(Unset|Bind|Root)[A-Z]' || return 0
+  doubt='?'
+  ! settings_have '^ExecStart=(\S*/)?etcd(\s|$)' || doubt=''
+  ! settings_have '[%$]|^EnvironmentFile.*[*?[]|^(Exec|Env)\w+=\s*$|^(Unset|Bind|Root)[A-Z]' || doubt='?'
   ! settings_have 'config-file|CONFIG_FILE' || settings=$(printf '%s\n' "$settings" | files_in 'config[-_]file') || return 0
-  printf '%s\n' "$settings" | values_of 'data[-_]dir'
+  printf '%s\n' "$settings" | values_of 'data[-_]dir' | sed "s/^/$doubt/"
 }
 settings_have() { printf '%s\n' "$settings" | grep -Eq "$1"; }
 
@@ -106,6 +107,20 @@ find_other_dir() {
   elif [ "${other_dir#/}" = "$other_dir" ] || [ ! -d "$other_dir" ]; then
     other_dir=$(open_data_dir "$2" "$3")
   fi
+}
+
+# Doubtful settings never cause a refusal. But if the directory $1 is empty, they may lead to the data with the IDs $2.
+find_data_elsewhere() {
+  guess=$(configured_dirs | sort -u | paste -sd ' ' | sed 's/^?//')
+  [ -n "$other_dir" ] || [ -e "$1/member" ] || ! holds_member "$guess/member" "$2" || other_dir=$guess
+}
+
+# Fails if own_dir differs from the planned directory $1, and has data that neither the IDs $2 nor the peer hosts $3 tie
+# to the member. Members of other clusters can have the same name. require_machine must have run.
+require_own_data() {
+  ! { [ "$own_dir" = "$1" ] || [ ! -e "$own_dir/member" ] || holds_member "$own_dir/member" "$2" || has_any_host "$3" 127.0.0.1; } || return 0
+  owner='another cluster' claims=0 all_seen=" $own_dir has unknown data, and no peer address of the member ($3) leads to this machine."
+  refuse_machine
 }
 
 # Takes the directory that find_other_dir has found for own_dir, unless it may have the data of another cluster. The

@@ -47,7 +47,7 @@ func (r Restore) chooseDir(site platform.Site, i int) (choose, check []string) {
 		named := display.ShellQuote(parent + path.Base(m.Name) + ".etcd")
 		choose = display.If("[ -d "+named+` ] || [ ! -d "$own_dir" ]`, "own_dir="+named)
 	}
-	return choose, platform.FollowOwnDir(site, r.machineOf(i).Own[0], r.oldIDsAt(m))
+	return choose, platform.FollowOwnDir(site, r.plannedDir, r.machineOf(i).Own[0], r.oldIDsAt(m))
 }
 
 // rememberDir returns the lines that record the chosen directory, if it is not the planned one.
