@@ -56,6 +56,12 @@ const maxComparableErrorRate = 0.01
 // Compare compares two runs. The allowed argument is the tolerated regression, as a fraction such
 // as 0.05. A figure counts as worse only if it exceeds that tolerance even after allowing for
 // noise.
+//
+// Only the first run's noise can excuse a loss, because a regression's own variance must not. At full speed, slowing
+// part of a run can even improve the overall p99, so the time slices are tested. The excusable loss is limited: on a
+// shared machine, noise could excuse a fifth of the throughput or a doubled p99. In return, many comparisons of
+// identical runs are inconclusive, and they fail if the machine is busy during only the second run or slows down that
+// much.
 func Compare(before, after Report, allowed float64) (Comparison, error) {
 	if err := checkLengths(before, after); err != nil {
 		return Comparison{}, err

@@ -13,6 +13,8 @@ func (r Report) failureRate() float64 {
 }
 
 // slicesLackEvents reports whether r is an older watch report, whose time slices describe only its writes.
+// Such a report is compared by the percentiles of the whole run. Against a newer report, a slower p99 counts only if
+// the p95 or the stalls grew too.
 func (r Report) slicesLackEvents() bool { return r.Deliveries != nil && !r.Deliveries.InSeries }
 
 // wholeRuns compares the latency of two watch runs if the time slices of either lack the events.

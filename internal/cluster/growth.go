@@ -46,6 +46,9 @@ const (
 // The rate normally covers only the last two minutes, so that a write spike shows up quickly and disappears
 // once it ends. It is averaged over a longer window while the size follows one of two periodic patterns:
 // growth in steps, or a sawtooth in which the used space falls at each compaction.
+//
+// A median over the whole history would ignore a flood of writes until it spans half that history. In return, an
+// import shortens the time to quota for two minutes, so the alert must filter out bursts.
 func GrowthOf(points []SizePoint) Opt[Growth] {
 	points = sinceDefragmentation(points)
 	if len(points) < growthMinPoints || !points[len(points)-1].At.After(points[0].At) {

@@ -220,6 +220,7 @@ func (v *Verdict) computeLags() {
 
 // promptRaftIndex returns the highest raft index among the confirmed members that responded promptly, or 0.
 // A slow member's index may be seconds newer, so the others would seem to lack all writes of those seconds.
+// The price is that two lagging followers beside a slow leader measure each other.
 func (v *Verdict) promptRaftIndex() (index uint64) {
 	var witnesses []*Member
 	for i := range v.Members {

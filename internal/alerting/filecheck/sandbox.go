@@ -11,6 +11,7 @@ import (
 // interrupted, so the sandbox runs instrumented copies that charge each value, iteration and call to a
 // budget. Ordinary template errors are ignored, because their messages would quote the instrumentation. They
 // are reported when the original template is run.
+// A huge template is rejected even if it would finish.
 type sandbox struct {
 	base   *template.Template // holds the functions and the callable templates
 	budget *budget

@@ -1,8 +1,8 @@
 // Package logging sets up the process's logger.
 //
-// Callers use log/slog. Lines are written by go-kit/log, through slog-gokit. [SilentZap] silences
-// the etcd libraries that need a zap logger. All lines share one level and one format, and their
-// values are sanitised in one place:
+// Callers use log/slog. Lines are written by go-kit/log, through slog-gokit. That is slower, but users know the
+// format from other exporters. [SilentZap] silences the etcd libraries that need a zap logger. All lines share
+// one level and one format, and their values are sanitised in one place:
 //
 //   - In JSON, numbers and booleans keep their types.
 //   - If a value cannot be encoded, only that value is lost, not the line.

@@ -36,6 +36,8 @@ func (s Site) forceUnit() (start, undo []string) {
 	const variable = "ETCD_FORCE_NEW_CLUSTER"
 	locate := s.fillPlaceholders([]string{
 		"unit=$(systemctl show -p Id {unit} | sed -n s/^Id=//p)",
+		// An environment file would override the manager's variables, and other units would inherit those. After a kill,
+		// the drop-in stays until the step is repeated or the machine reboots, and diagnose reports it.
 		"drop_in=/run/systemd/system/$unit.d/zzz-force-new-cluster",
 	})
 	add := display.Function("add_drop_in",

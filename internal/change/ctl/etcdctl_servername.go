@@ -48,6 +48,8 @@ type serverNameBalancer struct {
 
 // UpdateClientConnState implements balancer.Balancer. Each endpoint's own name remains as the second choice, because a
 // command may also connect to another cluster, as make-mirror does.
+// This is less strict than our other commands. etcdctl has no setting for the server name, so reports that need the
+// name run ctl in place of the installed etcdctl.
 func (b serverNameBalancer) UpdateClientConnState(state balancer.ClientConnState) error {
 	endpoints := slices.Clone(state.ResolverState.Endpoints)
 	for i, endpoint := range endpoints {

@@ -13,7 +13,7 @@ import (
 
 // bbolt locks a file even for reading, and etcd cannot start while that lock is held. This file therefore
 // parses the pages directly, for databases that etcd may open at any moment. The layout follows bbolt's
-// internal/common.
+// internal/common, and a test compares the two.
 const (
 	boltMagic, boltVersion = 0xED0CDAED, 2
 

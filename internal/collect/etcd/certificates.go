@@ -29,6 +29,8 @@ const (
 	peerSoon    = 7 * 24 * time.Hour
 	// balancerMemory is how long a certificate is taken to be in use behind a load balancer after it was last
 	// presented. About 30 handshakes take place in that time.
+	// The earliest expiry of a subject is reported, because a date that alternates between the members would keep
+	// resetting the alert. A renewal shows that much later.
 	balancerMemory = 10 * time.Minute
 	// maxChain bounds how many certificates of one server are kept.
 	maxChain = 8
@@ -36,6 +38,7 @@ const (
 
 // NewHandshakeLimiter returns a limit for the handshakes that only look at certificates. With RSA, each takes
 // milliseconds of CPU: a thousand within seconds would make the calls to healthy members time out.
+// In a large fleet, a renewed certificate is therefore noticed a minute or two later.
 func NewHandshakeLimiter() *rate.Limiter { return rate.NewLimiter(20, 50) }
 
 // certificates holds the certificates last seen.

@@ -10,7 +10,8 @@ import (
 
 // This is not a full shell parser. It supports only the small subset of syntax listed below, and any other
 // syntax before the etcd command marks all settings as uncertain. Parsing continues even then, because the
-// likely settings still help to find the member.
+// likely settings still help to find the member. A full parser would still need such a list. The tests compare
+// this one with bash.
 
 var (
 	// shellKeywords can precede a command. Loops are unsupported, because they can change a variable after it is used.

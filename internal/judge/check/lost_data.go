@@ -56,6 +56,8 @@ var lostData = subject{name: LostData, checks: fatalChecks(LosesData, replaceMem
 
 // proxyForbiddenText describes a false removal: checkPostResponse in etcd's rafthttp treats any 403 response as a
 // sign that the member was removed.
+// A logged removal therefore counts only if the ID is missing from the member list. Without a list, the advice is
+// conditional.
 const proxyForbiddenText = "a proxy returned 403 Forbidden in place of its peers. Add their addresses to the member's NO_PROXY."
 
 func readdMember(s *Situation, f Finding) []display.Step {

@@ -10,6 +10,9 @@ import (
 
 // headSize covers both meta pages of a database at any page size. Each commit changes one of them.
 // Records store hashes of this many bytes, so it must not change.
+//
+// The head identifies tar archives and copied databases, whose size and end repeat, and whose time changes with each
+// copy. A change further in is noticed only by the next check.
 const headSize = 128 << 10
 
 // fileEnds identifies a file without reading all of it; see [Record]. An empty field means unknown.

@@ -6,7 +6,12 @@
 // of a program.
 //
 // The AWS SDK sends the requests for roles and SSO logins, and minio-go sends those for the role of
-// a container or machine. Neither library chooses where the keys come from; see docs/decisions.md.
+// a container or machine. Neither library chooses where the keys come from, so we must add new AWS
+// settings ourselves.
+//
+// minio-go ignores roles and endpoints, sends unsigned requests if it finds no keys, and quotes the file in errors.
+// The SDK's config package (v1.33.9) skips malformed lines, finds no keys in files with a byte-order mark, runs
+// credential_process in a shell, leaks secrets into errors and falls back to the metadata service.
 package access
 
 import (
