@@ -2,13 +2,12 @@ package ruletest
 
 import (
 	"bytes"
-	"encoding/json"
 	"fmt"
 	"io"
 	"maps"
 	"math"
 	"net/http"
-	"net/url"
+	"net/http/httptest"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -19,6 +18,7 @@ import (
 	"github.com/klauspost/compress/s2"
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
+	"github.com/prometheus/prometheus/promql/parser"
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
@@ -27,12 +27,23 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
+// The intervals are those that docs/prometheus.md recommends.
+const (
+	advisedScrapeInterval     = 15 * time.Second
+	advisedEvaluationInterval = 10 * time.Second
+	historyLength             = 24 * time.Hour
+)
+
+// originalCluster stands in the labels of the real cluster, where each copy has its own name.
+const originalCluster = "CLUSTER"
+
+func nameOfCopy(number int) string { return fmt.Sprint("c", number) }
+
 // fetchBody returns the body of a successful response.
 func fetchBody(t *testing.T, method, address string, body []byte) ([]byte, error) {
 	t.Helper()
 	request, err := http.NewRequestWithContext(t.Context(), method, address, bytes.NewReader(body))
 	etcdtest.OK(t, err)
-	request.Header.Set("Accept-Encoding", "identity") // Compression would count as the cost of a query.
 
 	response, err := http.DefaultClient.Do(request)
 	if err != nil {
@@ -65,145 +76,233 @@ func serveUntilEnd(t *testing.T, path, words, program string, args ...string) (a
 	return "http://" + listen, cmd.Process.Pid
 }
 
-// scrapeRealCluster returns one scrape of three members and of their exporter.
-func scrapeRealCluster(t *testing.T) (all model.Vector) {
-	t.Helper()
-	t.Run("scrape", func(t *testing.T) { // The programs end with it, before anything is measured.
-		c := etcdtest.New(t, etcdtest.Options{})
-		etcdtest.OK(t, c.Put(t.Context(), 100, 100))
-		exporter, _ := serveUntilEnd(t, "/metrics", "etcd_monitor_member_peer_round_trip_duration_seconds_bucket",
-			buildtest.Program(t, buildtest.Exporter), "--endpoints="+strings.Join(c.Endpoints(), ","))
-
-		all = scrapeTarget(t, exporter+"/metrics", "monitor", "exporter")
-		for _, m := range c.Members() {
-			all = append(all, scrapeTarget(t, m.MetricsURL(), "etcd", m.Name())...)
-		}
-	})
-	if len(all) == 0 {
-		t.Fatal("nothing was scraped")
-	}
-	return all
+// copiedTarget is one scrape of a real program, from which its past and future scrapes are derived.
+type copiedTarget struct {
+	labels  model.LabelSet
+	samples model.Vector
+	started time.Time // when its counters were zero
+	address string    // where its copies are served
 }
 
-func scrapeTarget(t *testing.T, address, job, instance string) model.Vector {
+// scrapeRealCluster returns three members and their exporter.
+func scrapeRealCluster(t *testing.T) (members, exporter []*copiedTarget) {
+	t.Helper()
+	scraped := t.Run("scrape", func(t *testing.T) { // The programs end with it, before anything is measured.
+		c := etcdtest.New(t, etcdtest.Options{})
+		etcdtest.OK(t, c.Put(t.Context(), 100, 100))
+		address, _ := serveUntilEnd(t, "/metrics", "etcd_monitor_member_peer_round_trip_duration_seconds_bucket",
+			buildtest.Program(t, buildtest.Exporter), "--endpoints="+strings.Join(c.Endpoints(), ","))
+		etcdtest.Eventually(t, time.Minute, "the round trips between all members", func() bool {
+			text, err := fetchBody(t, http.MethodGet, address+"/metrics", nil)
+			return err == nil && bytes.Count(text, []byte("peer_round_trip_duration_seconds_count{")) == 3*2
+		})
+
+		exporter = append(exporter, scrapeTarget(t, address+"/metrics", model.LabelSet{"job": "monitor", "instance": "exporter." + originalCluster}))
+		for _, m := range c.Members() {
+			instance := model.LabelValue(m.Name() + "." + originalCluster)
+			members = append(members, scrapeTarget(t, m.MetricsURL(), model.LabelSet{"job": "etcd", "instance": instance, "cluster": originalCluster}))
+		}
+	})
+	if !scraped || len(members) == 0 {
+		t.Fatal("the cluster was not scraped")
+	}
+
+	for _, target := range slices.Concat(members, exporter) {
+		target.serve(t)
+	}
+	return members, exporter
+}
+
+func scrapeTarget(t *testing.T, address string, targetLabels model.LabelSet) *copiedTarget {
 	t.Helper()
 	text, err := fetchBody(t, http.MethodGet, address, nil)
 	etcdtest.OK(t, err)
 	reader := expfmt.NewTextParser(model.UTF8Validation)
-	families, err := reader.TextToMetricFamilies(strings.NewReader(string(text) + "up 1\n"))
+	families, err := reader.TextToMetricFamilies(bytes.NewReader(text))
 	etcdtest.OK(t, err)
-	scraped, err := expfmt.ExtractSamples(&expfmt.DecodeOptions{}, slices.Collect(maps.Values(families))...)
+	samples, err := expfmt.ExtractSamples(&expfmt.DecodeOptions{}, slices.Collect(maps.Values(families))...)
 	etcdtest.OK(t, err)
 
-	for _, s := range scraped {
-		s.Metric["job"], s.Metric["instance"] = model.LabelValue(job), model.LabelValue(instance)
+	started := time.Now().Add(-2 * historyLength)
+	for _, s := range samples {
+		if s.Metric["cluster"] != "" {
+			s.Metric["cluster"] = originalCluster
+		}
+		if strings.HasSuffix(string(s.Metric[model.MetricNameLabel]), "start_time_seconds") {
+			s.Value = model.SampleValue(started.Unix())
+		}
 	}
-	return scraped
+	return &copiedTarget{labels: targetLabels, samples: samples, started: started}
 }
 
-// copyOfCluster returns the samples under another name, and with other targets.
-func copyOfCluster(scraped model.Vector, number int) (copied model.Vector) {
-	for _, s := range scraped {
-		labels := s.Metric.Clone()
-		labels["cluster"] = model.LabelValue(fmt.Sprint("c", number))
-		labels["instance"] += "." + labels["cluster"]
-		copied = append(copied, &model.Sample{Metric: labels, Value: s.Value})
+var countsWork = regexp.MustCompile(`^[^:]*_(bucket|count|sum|(handled|started|requests|answered|seconds|put)_total)$`)
+
+// course returns a sample's value at any time. Counters of work grow by the scraped value with
+// each scrape, and all other series keep it.
+func course(s *model.Sample, started time.Time) func(time.Time) float64 {
+	if !countsWork.MatchString(string(s.Metric[model.MetricNameLabel])) {
+		return func(time.Time) float64 { return float64(s.Value) }
+	}
+	return func(at time.Time) float64 { return float64(s.Value) * float64(at.Sub(started)/advisedScrapeInterval) }
+}
+
+// serve continues the target's series in the present. The path is the name of the copy.
+func (c *copiedTarget) serve(t *testing.T) {
+	var names []string
+	var values []func(time.Time) float64
+	for _, s := range c.samples {
+		names, values = append(names, s.Metric.String()), append(values, course(s, c.started))
+	}
+
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Type", "text/plain; version=0.0.4")
+		now := time.Now()
+		var page bytes.Buffer
+		for i, name := range names {
+			fmt.Fprintln(&page, strings.ReplaceAll(name, originalCluster, r.URL.Path[1:]), values[i](now))
+		}
+		_, _ = page.WriteTo(w) // Prometheus reports a broken scrape in its series up.
+	}))
+	t.Cleanup(server.Close)
+	c.address = server.Listener.Addr().String()
+}
+
+// labelsOfCopy returns the labels that a series or a target has in one copy of the cluster.
+func labelsOfCopy(original model.LabelSet, number int) map[string]string {
+	copied := map[string]string{}
+	for name, value := range original {
+		copied[string(name)] = strings.ReplaceAll(string(value), originalCluster, nameOfCopy(number))
 	}
 	return copied
 }
 
-// filledPrometheus is a Prometheus that gets its history by remote write, and is queried at one moment.
-type filledPrometheus struct {
-	t       *testing.T
-	address string
-	pid     int
-	now     time.Time
-	depth   map[string]time.Duration // how much history each metric gets
-}
-
-func startFilledPrometheus(t *testing.T, depth map[string]time.Duration) *filledPrometheus {
+// lookBack returns how far into the past the rules read each metric, up to a day.
+func lookBack(t *testing.T, rules []rule) map[string]time.Duration {
 	t.Helper()
-	dir := t.TempDir()
-	writeFile(t, filepath.Join(dir, "config.yml"), "global: {}\n")
-
-	// Prometheus accepts samples that are up to half a block old, and the rules on watcher leaks read several days.
-	address, pid := serveUntilEnd(t, "/-/ready", "Ready", buildtest.Tool(t, "prometheus"),
-		"--config.file="+filepath.Join(dir, "config.yml"), "--storage.tsdb.path="+dir,
-		"--storage.tsdb.min-block-duration=16d", "--storage.tsdb.max-block-duration=16d", "--web.enable-remote-write-receiver")
-	return &filledPrometheus{t: t, address: address, pid: pid, now: time.Now().Truncate(time.Minute), depth: depth}
-}
-
-// write stores a series for each sample, with a value every 30 seconds. Counters of work grow by the
-// sample's value each time, and all other series keep it. The fields are those of remote write 1.0.
-func (p *filledPrometheus) write(scraped model.Vector) {
-	const interval = 30 * time.Second
-	field := func(to []byte, number protowire.Number, content []byte) []byte {
-		return protowire.AppendBytes(protowire.AppendTag(to, number, protowire.BytesType), content)
-	}
-
-	var request, series, sample []byte
-	for _, s := range scraped {
-		series = series[:0]
-		for _, label := range slices.Sorted(maps.Keys(s.Metric)) {
-			series = field(series, 1, field(field(nil, 1, []byte(label)), 2, []byte(s.Metric[label])))
-		}
-
-		name, value := string(s.Metric[model.MetricNameLabel]), s.Value
-		grows := countsWork.MatchString(name)
-		for back := p.depth[name]; back >= 0; back -= interval {
-			sample = protowire.AppendFixed64(protowire.AppendTag(sample[:0], 1, protowire.Fixed64Type), math.Float64bits(float64(value)))
-			sample = protowire.AppendVarint(protowire.AppendTag(sample, 2, protowire.VarintType), uint64(p.now.Add(-back).UnixMilli()))
-			series = field(series, 2, sample)
-			if grows {
-				value += s.Value
-			}
-		}
-		request = field(request, 1, series)
-	}
-
-	_, err := fetchBody(p.t, http.MethodPost, p.address+"/api/v1/write", s2.EncodeSnappy(nil, request))
-	etcdtest.OK(p.t, err)
-}
-
-var countsWork = regexp.MustCompile(`_(bucket|count|(handled|started|requests|answered|seconds|put)_total)$`)
-
-// record stores the result of each recording rule, as if it had always been the same.
-func (p *filledPrometheus) record(rules []rule) {
+	depth := map[string]time.Duration{}
 	for _, r := range rules {
-		if r.Record == "" {
+		expr, err := parser.NewParser(parser.Options{}).ParseExpr(r.Expr)
+		etcdtest.OK(t, err)
+
+		parser.Inspect(expr, func(node parser.Node, path []parser.Node) error {
+			s, ok := node.(*parser.VectorSelector)
+			if !ok {
+				return nil
+			}
+			back := s.OriginalOffset
+			for _, outer := range path {
+				switch outer := outer.(type) {
+				case *parser.MatrixSelector:
+					back += outer.Range
+				case *parser.SubqueryExpr:
+					back += outer.Range
+				}
+			}
+			depth[s.Name] = max(depth[s.Name], min(back, historyLength), 30*time.Minute) // A query decodes whole chunks.
+			return nil
+		})
+	}
+	return depth
+}
+
+// pastSeries is one series of the original cluster, with its copies.
+type pastSeries struct {
+	value    func(time.Time) float64
+	depth    time.Duration
+	interval time.Duration
+	copies   [][]byte // the labels of each copy, encoded for remote write
+}
+
+// pastOf returns the series that need a history. Samples that no rule reads are left out, because a
+// day of every series of 300 members would be three billion samples.
+func (s *costedRules) pastOf(t *testing.T, clusters int) (past []pastSeries) {
+	depths := lookBack(t, rulesOf(t, s.file))
+	add := func(sample *model.Sample, targetLabels model.LabelSet, started time.Time, interval time.Duration) {
+		depth, isRead := depths[string(sample.Metric[model.MetricNameLabel])]
+		if !isRead {
+			return
+		}
+		series := pastSeries{value: course(sample, started), depth: depth, interval: interval}
+		for i := range clusters {
+			series.copies = append(series.copies, encodeLabels(labelsOfCopy(targetLabels.Merge(model.LabelSet(sample.Metric)), i)))
+		}
+		past = append(past, series)
+	}
+
+	for _, target := range s.targets {
+		add(&model.Sample{Metric: model.Metric{model.MetricNameLabel: "up"}, Value: 1}, target.labels, target.started, advisedScrapeInterval)
+		for _, sample := range target.samples {
+			add(sample, target.labels, target.started, advisedScrapeInterval)
+		}
+	}
+	for _, sample := range s.records {
+		add(sample, nil, time.Time{}, advisedEvaluationInterval)
+	}
+	return past
+}
+
+// storeHistory returns a data directory with a day of history. A Prometheus receives it in the order
+// of time, so it cuts the chunks and compacts the blocks as it would have done during that day.
+func (s *costedRules) storeHistory(t *testing.T, clusters int) string {
+	t.Helper()
+	dir, past := t.TempDir(), s.pastOf(t, clusters)
+	stored := t.Run(fmt.Sprint("history of ", s.name, " ", clusters), func(t *testing.T) { // The server ends with it.
+		config := filepath.Join(t.TempDir(), "prometheus.yml")
+		writeFile(t, config, "global: {}\n")
+		p := &livePrometheus{t: t, set: s, clusters: clusters}
+		p.address, p.pid = serveUntilEnd(t, "/-/ready", "Ready", buildtest.Tool(t, "prometheus"),
+			"--config.file="+config, "--storage.tsdb.path="+dir, "--web.enable-remote-write-receiver")
+
+		const batch = 15 * time.Minute
+		end := time.Now()
+		for from := end.Add(-historyLength); from.Before(end); from = from.Add(batch) {
+			p.write(past, from, from.Add(batch), end)
+		}
+		etcdtest.Eventually(t, 2*time.Minute, "compaction of the head", func() bool {
+			return p.own("prometheus_tsdb_head_max_time_seconds")-p.own("prometheus_tsdb_head_min_time_seconds") <= (3 * time.Hour).Seconds()
+		})
+		p.write(past, end, time.Now(), end) // Otherwise the time spent here would look like an outage.
+	})
+	if !stored {
+		t.FailNow()
+	}
+	return dir
+}
+
+// write sends the samples from one time until before another, by remote write 1.0. Depths count back from end.
+func (p *livePrometheus) write(past []pastSeries, from, until, end time.Time) {
+	samples := make([][]byte, len(past))
+	for i, series := range past {
+		if end.Sub(until) >= series.depth {
 			continue
 		}
-		found, _ := p.query(r.Expr)
-		for _, s := range found {
-			s.Metric[model.MetricNameLabel] = model.LabelValue(r.Record)
-			for name, value := range r.Labels {
-				s.Metric[model.LabelName(name)] = model.LabelValue(value)
+		for at := from.Add(series.interval - 1).Truncate(series.interval); at.Before(until); at = at.Add(series.interval) {
+			sample := protowire.AppendFixed64(protowire.AppendTag(nil, 1, protowire.Fixed64Type), math.Float64bits(series.value(at)))
+			sample = protowire.AppendVarint(protowire.AppendTag(sample, 2, protowire.VarintType), uint64(at.UnixMilli()))
+			samples[i] = appendField(samples[i], 2, sample)
+		}
+	}
+
+	var request []byte
+	for number := range p.clusters {
+		request = request[:0]
+		for i, series := range past {
+			if len(samples[i]) > 0 {
+				request = appendField(request, 1, slices.Concat(series.copies[number], samples[i]))
 			}
 		}
-		p.write(found)
+		_, err := fetchBody(p.t, http.MethodPost, p.address+"/api/v1/write", s2.EncodeSnappy(nil, request))
+		etcdtest.OK(p.t, err)
 	}
 }
 
-// query returns the result, and how long the engine took.
-func (p *filledPrometheus) query(expr string) (model.Vector, time.Duration) {
-	arguments := url.Values{"query": {expr}, "time": {p.now.Format(time.RFC3339)}, "stats": {"true"}}
-	text, err := fetchBody(p.t, http.MethodGet, p.address+"/api/v1/query?"+arguments.Encode(), nil)
-	etcdtest.OK(p.t, err)
-
-	var response struct {
-		Data struct {
-			Result model.Vector `json:"result"`
-			Stats  struct {
-				Timings map[string]float64 `json:"timings"`
-			} `json:"stats"`
-		} `json:"data"`
+func encodeLabels(labels map[string]string) (encoded []byte) {
+	for _, name := range slices.Sorted(maps.Keys(labels)) {
+		encoded = appendField(encoded, 1, appendField(appendField(nil, 1, []byte(name)), 2, []byte(labels[name])))
 	}
-	etcdtest.OK(p.t, json.Unmarshal(text, &response))
-	return response.Data.Result, time.Duration(response.Data.Stats.Timings["evalTotalTime"] * float64(time.Second))
+	return encoded
 }
 
-func (p *filledPrometheus) cpu() time.Duration {
-	usage, err := etcdtest.UsageOf(p.pid)
-	etcdtest.OK(p.t, err)
-	return usage.CPU
+func appendField(to []byte, number protowire.Number, content []byte) []byte {
+	return protowire.AppendBytes(protowire.AppendTag(to, number, protowire.BytesType), content)
 }
