@@ -2130,16 +2130,17 @@ groups:
       # probe that hung for an hour fades from it within five minutes, and `for` is longer than that.
       # keep_firing_for lasts until the fault has left the ranges of the alerts that this one mutes.
       # A read through a follower takes two round trips, so a raised latency limit allows for longer ones.
+      # The limit's series can end before the range is empty, and then 0 stands in for it.
       - alert: EtcdPeerRoundTripSlow
         expr: >-
           0.0001 * 2 ^ (ceil(log2((
             histogram_quantile(0.25, sum by (cluster, member, peer, le) (rate(etcd_monitor_member_peer_round_trip_duration_seconds_bucket[5m])))
             or histogram_quantile(0.25, sum by (cluster, member, peer) (rate(etcd_monitor_member_peer_round_trip_duration_seconds[5m])))
           ) / 0.0001)) - 1) >= 0.15
-          unless 0.0001 * 2 ^ (ceil(log2((
-            histogram_quantile(0.25, sum by (cluster, member, peer, le) (rate(etcd_monitor_member_peer_round_trip_duration_seconds_bucket[5m])))
-            or histogram_quantile(0.25, sum by (cluster, member, peer) (rate(etcd_monitor_member_peer_round_trip_duration_seconds[5m])))
-          ) / 0.0001)) - 1) < on (cluster) group_left () etcd_monitor:threshold{name="max_latency_seconds"} / 2
+          >= on (cluster) group_left () (
+            etcd_monitor:threshold{name="max_latency_seconds"} / 2 or on (cluster) 0 * group by (cluster)
+            (last_over_time(etcd_monitor_member_peer_round_trip_duration_seconds_bucket{le="+Inf"}[5m]) or last_over_time(etcd_monitor_member_peer_round_trip_duration_seconds[5m]))
+          )
         for: 6m
         keep_firing_for: 6m
         labels: {severity: warning, origin: exporter, kind: peer_round_trip_slow, type: high_latency}

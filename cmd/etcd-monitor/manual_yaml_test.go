@@ -214,12 +214,15 @@ func (c *yamlChecker) customRoutes(o yamlObject) error {
 		{"render", "alertmanager", "--out=" + dir, "--config.file=" + c.save(yamlObject{"alerts": alerts})},
 		{"check", "alertmanager", file},
 	} {
-		if code, _, stderr := runCommand(c.t, command...); code != cli.ExitOK || stderr != "" {
+		if code, _, stderr := runCommand(c.t, command...); code != cli.ExitOK || routeNotes.ReplaceAllString(stderr, "") != "" {
 			return fmt.Errorf("%s exits with %d: %s", command[0], code, stderr)
 		}
 	}
 	return runChecker(c.t, "amtool", "check-config", file)
 }
+
+// routeNotes matches what render says of each custom route, but no warning.
+var routeNotes = regexp.MustCompile(`(?m)^etcd-monitor: \S+: this route matches \d+ .*\n`)
 
 // chart checks values as Helm does, on top of the defaults.
 func (c *yamlChecker) chart(o yamlObject) error {

@@ -1589,10 +1589,10 @@ groups:
           0.0001 * 2 ^ (ceil(log2((
             histogram_quantile(0.25, sum by («cluster:», member, peer, le«keep:, LABEL») (rate(etcd_monitor_member_peer_round_trip_duration_seconds_bucket[5m])))
             or histogram_quantile(0.25, sum by («cluster:», member, peer«keep:, LABEL») (rate(etcd_monitor_member_peer_round_trip_duration_seconds[5m])))
-          ) / 0.0001)) - 1) >= 0.15 unless 0.0001 * 2 ^ (ceil(log2((
-            histogram_quantile(0.25, sum by («cluster:», member, peer, le«keep:, LABEL») (rate(etcd_monitor_member_peer_round_trip_duration_seconds_bucket[5m])))
-            or histogram_quantile(0.25, sum by («cluster:», member, peer«keep:, LABEL») (rate(etcd_monitor_member_peer_round_trip_duration_seconds[5m])))
-          ) / 0.0001)) - 1) < on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="max_latency_seconds"} / 2
+          ) / 0.0001)) - 1) >= 0.15 >= on («cluster:»«keep:, LABEL») group_left () (
+            etcd_monitor:threshold{name="max_latency_seconds"} / 2 or on («cluster:»«keep:, LABEL») 0 * group by («cluster:»«keep:, LABEL»)
+            (last_over_time(etcd_monitor_member_peer_round_trip_duration_seconds_bucket{le="+Inf"}[5m]) or last_over_time(etcd_monitor_member_peer_round_trip_duration_seconds[5m]))
+          )
         for: 6m
         keep_firing_for: 6m
         labels: {severity: warning, origin: exporter, kind: peer_round_trip_slow, type: high_latency}
