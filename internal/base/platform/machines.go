@@ -10,6 +10,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // This file generates the [Script] lines that keep a step from running on the wrong machine, or on the wrong directory.
@@ -125,10 +126,7 @@ func HoldsMemberCondition(dir string, members ...uint64) string {
 
 // encodeIDs returns a regular expression that matches any of the IDs in a hex dump of a WAL file.
 func encodeIDs(ids ...uint64) string {
-	var encoded []string
-	for _, id := range ids {
-		encoded = append(encoded, hex.EncodeToString(binary.AppendUvarint(nil, id)))
-	}
+	encoded := lists.Map(ids, func(id uint64) string { return hex.EncodeToString(binary.AppendUvarint(nil, id)) })
 	return strings.Join(encoded, "|")
 }
 
@@ -147,10 +145,7 @@ func RequireDataDir(s Site, dataDir string, ids []uint64, alsoRight ...string) [
 		return nil
 	}
 
-	var exceptions []string
-	for _, dir := range alsoRight {
-		exceptions = append(exceptions, `same_path "$other_dir" `+quoted(dir))
-	}
+	exceptions := lists.Map(alsoRight, func(dir string) string { return `same_path "$other_dir" ` + quoted(dir) })
 	return append(findOtherDir(s, dataDir, ids), refuseOtherDir(s, dataDir, exceptions...)...)
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // oneMember is the machine of a step that only reads, and can do so on any member's host.
@@ -64,10 +65,7 @@ func VerifyDataStep(ctl string, expected Expected) ManualStep {
 
 // assignments returns the lines that set the variables of functions/verify.sh.
 func (e Expected) assignments() []string {
-	var members []string
-	for _, m := range e.Members {
-		members = append(members, m.Name+"="+m.PeerURL)
-	}
+	members := lists.Map(e.Members, func(m PlannedMember) string { return m.Name + "=" + m.PeerURL })
 
 	keys := ""
 	if e.Keys != nil {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
@@ -75,10 +76,7 @@ func (p *planner) doneMarker() platform.Mark { return platform.MarkOf(p.DataDir,
 // skipIfJoined returns the script lines that end a step if the member has joined the new cluster as a voter. An entry
 // with an old ID belongs to the old cluster. The lines cannot ask for a password, and then verify nothing.
 func (p *planner) skipIfJoined(ctl, name string) []string {
-	var old []string
-	for _, m := range p.knownMembers() {
-		old = append(old, m.ID.String())
-	}
+	old := lists.Map(p.knownMembers(), func(m cluster.ListedMember) string { return m.ID.String() })
 
 	hasJoined := strings.Join([]string{
 		ctl + " member list </dev/null 2>/dev/null",

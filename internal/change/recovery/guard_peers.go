@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
@@ -15,10 +16,7 @@ import (
 
 // peerGuard returns the command that demands a confirmation if one of these peers has a leader, or nil if there are none.
 func (p *planner) peerGuard() []string {
-	var urls []string
-	for _, peer := range p.Peers {
-		urls = append(urls, peer.Endpoint)
-	}
+	urls := lists.Map(p.Peers, func(peer cluster.UnlistedPeer) string { return peer.Endpoint })
 
 	// A member that never reached its peers has stored its --initial-cluster, which has no client URLs. A plan
 	// that is printed on another machine knows the settings only from there.
