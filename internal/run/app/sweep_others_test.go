@@ -61,9 +61,9 @@ func sweepNeighbourRows() []sweepRow {
 		l.routes["/api/v2/alerts"], l.routes["/api/v2/silences"] = answering("[]"), answering("[]")
 		return "alertmanager: {urls: [" + l.web.URL + "]}"
 	}
-	prometheus := func(path, method string) sweepRow {
+	prometheus := func(path string) sweepRow {
 		return sweepRow{
-			kind: path, sites: []string{"internal/keep/store/prometheus/reader.go webclient.New", "internal/keep/store/prometheus/reader.go " + method},
+			kind: path, sites: []string{"internal/keep/store/prometheus/reader.go webclient.New", "internal/keep/store/prometheus/compat.go http.NewRequestWithContext"},
 			setUp: func(l *sweepLab) string {
 				l.routes["/api/v1/query"] = answering(`{"status":"success","data":{"resultType":"vector","result":[]}}`)
 				l.routes["/api/v1/query_range"] = answering(`{"status":"success","data":{"resultType":"matrix","result":[]}}`)
@@ -74,7 +74,7 @@ func sweepNeighbourRows() []sweepRow {
 		}
 	}
 
-	return []sweepRow{prometheus("/api/v1/query", "prometheus.Query"), prometheus("/api/v1/query_range", "prometheus.QueryRange"), {
+	return []sweepRow{prometheus("/api/v1/query"), prometheus("/api/v1/query_range"), {
 		kind: "/api/v2/alerts", sites: []string{"internal/show/alert/alertmanager.go webclient.New", "internal/show/alert/alertmanager.go client.Get"},
 		setUp: alertmanager, act: func(l *sweepLab) string { return l.get("/api/v1/alerts") + l.get("/api/v1/clusters") },
 		told:   sweepTexts{"answer": `"ok": ?true|"alerts": ?0`},

@@ -30,7 +30,7 @@ compare_members() { # The dry run changes nothing. Its second attempt can ask fo
   comparison=$("$@" 2>/dev/null </dev/null) || [ -n "$comparison" ] || comparison=$("$@") || :
   if reported warnings | sed 's/^/Warning: /' | grep . >&2; then usable=no; fi
   for id in $(reported cluster_ids); do
-    [ "$id" = "${cluster_id:-$id}" ] || reject_data "a member of cluster $id responds, not of $cluster_id. Its etcd starts from another data directory than the restored one, has its old data, or followed another plan."
+    [ "$id" = "${cluster_id:-$id}" ] || reject_data "a member of cluster $id responds, not of $cluster_id. It has its old data, followed another plan, or starts from another data directory than the restored one."
   done
   case $(reported data) in
     different) reject_data 'THE MEMBERS DIFFER.' ;;
