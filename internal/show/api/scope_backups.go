@@ -23,14 +23,19 @@ func (f scopedFleet) sharesBackups(v *fleet.View) bool {
 	}
 
 	isNamedAfter := func(cluster, file string) bool { return strings.HasPrefix(filepath.Base(file), cluster+"-") }
-	isOwn := func(file string) bool { return isNamedAfter(v.Config.Name, file) }
-	hasForeign := slices.ContainsFunc(v.Backups.LeftOut, func(n backup.Note) bool { return n.Reason.Foreign() && !isOwn(n.File) })
-
 	return slices.ContainsFunc(f.all.Configs(), func(other config.Cluster) bool {
+		// The files of prod-eu also begin with the name of prod, so the longer name wins.
+		extendsOwnName := isNamedAfter(v.Config.Name, other.Name)
+		isOwn := func(file string) bool {
+			return isNamedAfter(v.Config.Name, file) && (!extendsOwnName || !isNamedAfter(other.Name, file))
+		}
+		isForeign := func(n backup.Note) bool { return n.Reason.Foreign() && !isOwn(n.File) }
+		namesOther := func(b backup.Found) bool { return isNamedAfter(other.Name, b.Name) && !isOwn(b.Name) }
+		hasEvidence := slices.ContainsFunc(v.Backups.LeftOut, isForeign) || slices.ContainsFunc(v.Backups.All, namesOther)
+
 		path, err := filepath.Rel(v.Config.Backups.Place, other.Backups.Place)
 		isInside := err == nil && filepath.IsLocal(path)
-		namesOther := func(b backup.Found) bool { return isNamedAfter(other.Name, b.Name) && !isOwn(b.Name) }
-		return !f.visible[other.Name] && (isInside || hasForeign || slices.ContainsFunc(v.Backups.All, namesOther))
+		return !f.visible[other.Name] && (isInside || hasEvidence)
 	})
 }
 
