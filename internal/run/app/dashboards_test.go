@@ -36,10 +36,11 @@ var choices = map[string]grafanatest.Values{
 
 // lacking has the queries that may have no results for a selection.
 var lacking = map[string]string{
-	"cluster/Certificate expiry/B": "this cluster does not use TLS",
-	"cluster/Certificate expiry/A": "this cluster does not use TLS",
-	"native/etcd alarms/A":         "these members have raised none",
-	"native/Firing alerts/A":       "these members' alerts wait for minutes",
+	"cluster/Certificate expiry/B":       "this cluster does not use TLS",
+	"cluster/Certificate expiry/A":       "this cluster does not use TLS",
+	"native/etcd alarms/A":               "these members have raised none",
+	"member/Errors by method and code/A": "only the full cluster has server errors",
+	"native/Firing alerts/A":             "these members' alerts wait for minutes",
 }
 
 // TestDashboardQueriesWorkOnRealData runs every query of every panel on a Prometheus with data from a
