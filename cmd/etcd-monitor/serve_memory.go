@@ -15,7 +15,7 @@ import (
 
 const (
 	// These are the two GOGC values that tuneRuntime switches between.
-	defaultGCPercent, lowGCPercent = 100, 35
+	defaultGCPercent, lowGCPercent = 100, 40
 	// smallHeapBytes is the largest live heap, in bytes, for which frequent garbage collection is still cheap.
 	smallHeapBytes = 8 << 20
 	// maxIdleAllocation is how many bytes the exporter may allocate per heapInterval and still count as idle. It

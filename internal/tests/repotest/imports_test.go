@@ -49,7 +49,7 @@ var owners = []owner{
 	{library: "github.com/prometheus/exporter-toolkit", packages: "internal/httpserver cmd/etcd-monitor", instead: "internal/httpserver"},
 	{library: "github.com/prometheus/alertmanager", packages: "internal/alerting/filecheck internal/alerting/routing internal/promcheck", instead: "rules"},
 	{library: "github.com/prometheus/alertmanager/api/v2", packages: "internal/show/alert", instead: "internal/show/alert"},
-	{library: "github.com/yuin/goldmark", packages: "internal/show/api/page", instead: "the page, which shows runbooks"},
+	{library: "github.com/yuin/goldmark", instead: "HTML that make generate renders"},
 	{library: "github.com/minio/minio-go", packages: "internal/keep/backup/objectstore internal/keep/backup/objectstore/access", instead: "a backup.Backend"},
 	{library: "github.com/aws", packages: "internal/keep/backup/objectstore/access", instead: "an access.Store"},
 	{library: "github.com/jackc/pgx", packages: "internal/keep/store/sql internal/testsupport/postgrestest", instead: "internal/keep/store"},

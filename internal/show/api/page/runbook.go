@@ -1,107 +1,45 @@
 package page
 
 import (
-	"bytes"
+	_ "embed" // for renderedRunbooks
 	"html/template"
 	"net/http"
 	"strings"
 
-	"github.com/yuin/goldmark"
-	"github.com/yuin/goldmark/ast"
-	"github.com/yuin/goldmark/extension"
-	"github.com/yuin/goldmark/parser"
-	"github.com/yuin/goldmark/text"
-	"github.com/yuin/goldmark/util"
-
 	"github.com/etcd-monitor/etcd-monitor/docs"
-	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
 )
 
-// runbookLinks rewrites links between Markdown files to point at the corresponding served pages.
-type runbookLinks struct{}
+// renderedRunbooks has the runbooks as HTML, each after a comment with its name. make generate writes it, because a
+// Markdown library would cost every exporter memory from its start on.
+//
+//go:embed runbooks.html
+var renderedRunbooks string
 
-// Transform implements parser.ASTTransformer.
-func (runbookLinks) Transform(doc *ast.Document, _ text.Reader, _ parser.Context) {
-	_ = ast.Walk(doc, func(n ast.Node, entering bool) (ast.WalkStatus, error) {
-		if link, ok := n.(*ast.Link); ok && entering {
-			link.Destination = []byte(runbookLink(string(link.Destination)))
-		}
-		return ast.WalkContinue, nil
-	})
-}
+const runbookMark, commandsSection = "<!-- runbook ", "README"
 
-func runbookLink(to string) string {
-	file, heading, _ := strings.Cut(to, "#")
-	if heading != "" {
-		heading = "#" + heading
-	}
-	switch name, ours := strings.CutSuffix(file, ".md"); {
-	case strings.Contains(to, "://") || !ours:
-		return to
-	case strings.HasPrefix(name, "../"):
-		return docs.URL + strings.TrimPrefix(to, "../")
-	case name == "README":
-		return "./" + heading
-	default:
-		return name + heading
-	}
-}
-
-// formerAnchors keeps links to renamed headings working. The renderer omits raw HTML, so each
-// paragraph that consists of an HTML anchor becomes an empty paragraph with the same ID.
-type formerAnchors struct{}
-
-var htmlAnchor = lazyregexp.New(`^<a id="([\w-]+)"></a>$`)
-
-// Transform implements parser.ASTTransformer.
-func (formerAnchors) Transform(doc *ast.Document, reader text.Reader, _ parser.Context) {
-	for block := doc.FirstChild(); block != nil; block = block.NextSibling() {
-		if m := htmlAnchor.FindSubmatch(block.Lines().Value(reader.Source())); m != nil {
-			block.RemoveChildren(block)
-			block.SetAttributeString("id", m[1])
-		}
-	}
+func renderedRunbook(name string) template.HTML {
+	_, rest, _ := strings.Cut(renderedRunbooks, runbookMark+name+" -->\n")
+	html, _, _ := strings.Cut(rest, runbookMark)
+	return template.HTML(html) // The source is a bundled file, so it is trusted.
 }
 
 func (p *pages) runbook(w http.ResponseWriter, r *http.Request) error {
 	name := strings.TrimSuffix(r.PathValue("name"), ".md")
-	page, err := docs.Runbook(name)
-	if err != nil {
+	source := docs.RunbookName(name)
+	if source == "" {
 		return &httpserver.Error{Status: http.StatusNotFound, Message: "there is no runbook with this name; see /runbooks/ for a list"}
 	}
-	_, page, _ = bytes.Cut(page, []byte("\n")) // drop the title line, which repeats the runbook's name
-	text, err := renderMarkdown(page)
-	if err != nil {
-		return err
-	}
-	return p.sendPage(w, r, frame{Root: "../", Part: "runbook", Title: name, Model: text})
+	return p.sendPage(w, r, frame{Root: "../", Part: "runbook", Title: name, Model: renderedRunbook(source)})
 }
 
 func (p *pages) runbooks(w http.ResponseWriter, r *http.Request) error {
-	commands, err := renderMarkdown(docs.RunbookCommands())
-	if err != nil {
-		return err
-	}
-	return p.sendPage(w, r, frame{Root: "../", Part: "runbooks", Title: "Runbooks", Model: runbookIndex{docs.Runbooks(), commands}})
+	index := runbookIndex{docs.Runbooks(), renderedRunbook(commandsSection)}
+	return p.sendPage(w, r, frame{Root: "../", Part: "runbooks", Title: "Runbooks", Model: index})
 }
 
 // runbookIndex holds the names of all runbooks and the setup instructions that their commands require.
 type runbookIndex struct {
 	Names    []string
 	Commands template.HTML
-}
-
-// renderMarkdown converts bundled Markdown to HTML. Raw HTML in it is omitted.
-func renderMarkdown(page []byte) (template.HTML, error) {
-	markdown := goldmark.New(goldmark.WithExtensions(extension.Table), goldmark.WithParserOptions(
-		parser.WithAutoHeadingID(),
-		parser.WithASTTransformers(util.Prioritized(runbookLinks{}, 100), util.Prioritized(formerAnchors{}, 100)),
-	))
-	var html bytes.Buffer
-	if err := markdown.Convert(page, &html); err != nil {
-		return "", err
-	}
-	// tabindex lets keyboard users scroll commands that are wider than the screen.
-	return template.HTML(strings.ReplaceAll(html.String(), "<pre>", `<pre tabindex="0">`)), nil // The source is a bundled file, so it is trusted.
 }

@@ -1,0 +1,104 @@
+package page
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+
+	"github.com/yuin/goldmark"
+	"github.com/yuin/goldmark/ast"
+	"github.com/yuin/goldmark/extension"
+	"github.com/yuin/goldmark/parser"
+	"github.com/yuin/goldmark/text"
+	"github.com/yuin/goldmark/util"
+
+	"github.com/etcd-monitor/etcd-monitor/docs"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/golden"
+)
+
+// TestRenderedRunbooksMatchTheirSource writes runbooks.html for make generate.
+func TestRenderedRunbooksMatchTheirSource(t *testing.T) {
+	var all strings.Builder
+	add := func(name string, markdown []byte) {
+		html, err := renderMarkdown(markdown)
+		if err != nil {
+			t.Fatal(err)
+		}
+		all.WriteString(runbookMark + name + " -->\n" + html)
+	}
+
+	add(commandsSection, docs.RunbookCommands())
+	for _, name := range docs.Runbooks() {
+		if docs.RunbookName(name) != name {
+			continue
+		}
+		page, err := docs.Runbook(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, page, _ = bytes.Cut(page, []byte("\n")) // The title repeats the runbook's name.
+		add(name, page)
+	}
+	golden.Check(t, "runbooks.html", []byte(all.String()))
+}
+
+// runbookLinks rewrites links between Markdown files to point at the corresponding served pages.
+type runbookLinks struct{}
+
+// Transform implements parser.ASTTransformer.
+func (runbookLinks) Transform(doc *ast.Document, _ text.Reader, _ parser.Context) {
+	_ = ast.Walk(doc, func(n ast.Node, entering bool) (ast.WalkStatus, error) {
+		if link, ok := n.(*ast.Link); ok && entering {
+			link.Destination = []byte(runbookLink(string(link.Destination)))
+		}
+		return ast.WalkContinue, nil
+	})
+}
+
+func runbookLink(to string) string {
+	file, heading, _ := strings.Cut(to, "#")
+	if heading != "" {
+		heading = "#" + heading
+	}
+	switch name, ours := strings.CutSuffix(file, ".md"); {
+	case strings.Contains(to, "://") || !ours:
+		return to
+	case strings.HasPrefix(name, "../"):
+		return docs.URL + strings.TrimPrefix(to, "../")
+	case name == "README":
+		return "./" + heading
+	default:
+		return name + heading
+	}
+}
+
+// formerAnchors keeps links to renamed headings working. The renderer omits raw HTML, so each
+// paragraph that consists of an HTML anchor becomes an empty paragraph with the same ID.
+type formerAnchors struct{}
+
+var htmlAnchor = lazyregexp.New(`^<a id="([\w-]+)"></a>$`)
+
+// Transform implements parser.ASTTransformer.
+func (formerAnchors) Transform(doc *ast.Document, reader text.Reader, _ parser.Context) {
+	for block := doc.FirstChild(); block != nil; block = block.NextSibling() {
+		if m := htmlAnchor.FindSubmatch(block.Lines().Value(reader.Source())); m != nil {
+			block.RemoveChildren(block)
+			block.SetAttributeString("id", m[1])
+		}
+	}
+}
+
+// renderMarkdown converts bundled Markdown to HTML. Raw HTML in it is omitted.
+func renderMarkdown(page []byte) (string, error) {
+	markdown := goldmark.New(goldmark.WithExtensions(extension.Table), goldmark.WithParserOptions(
+		parser.WithAutoHeadingID(),
+		parser.WithASTTransformers(util.Prioritized(runbookLinks{}, 100), util.Prioritized(formerAnchors{}, 100)),
+	))
+	var html bytes.Buffer
+	if err := markdown.Convert(page, &html); err != nil {
+		return "", err
+	}
+	// tabindex lets keyboard users scroll commands that are wider than the screen.
+	return strings.ReplaceAll(html.String(), "<pre>", `<pre tabindex="0">`), nil
+}
