@@ -134,6 +134,10 @@ func (f *lineFinder) inFiles(t *testing.T) []shownLine {
 	action := regexp.MustCompile(`\{\{.*?\}\}`)
 	shown := regexp.MustCompile(`^(deploy|rules|dashboards|internal/show/api|config\.example).*\.(ya?ml|service|timer|mk|txt|tpl|tmpl|html|json)$`)
 	for _, file := range productFiles(t, shown) {
+		if filepath.Base(file) == "runbooks.html" { // inManual reads its source, in which the code blocks are marked.
+			continue
+		}
+
 		text := strings.Split(action.ReplaceAllString(fileText(t, filepath.Join(repo, file)), "$$VALUE"), "\n")
 		for i, line := range text {
 			if start, continued := strings.CutSuffix(line, `\`); continued && i+1 < len(text) {

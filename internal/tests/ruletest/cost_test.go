@@ -56,7 +56,7 @@ func TestSoakRuleCPUCost(t *testing.T) {
 	}
 
 	var servers []*livePrometheus // Each server with rules is followed by its twin.
-	for _, size := range strings.Split(*costedFleets, ",") {
+	for size := range strings.SplitSeq(*costedFleets, ",") {
 		clusters, err := strconv.Atoi(size)
 		etcdtest.OK(t, err)
 		for _, set := range sets {
