@@ -45,7 +45,8 @@ func ruleFiles() []string {
 
 var (
 	metricName = regexp.MustCompile(`\b(?:etcd|grpc_server|process|go)_[\w:]+`)
-	comment    = regexp.MustCompile(`(?m)^ *#.*`)
+	// prose matches comments, and the configuration keys in descriptions, which can look like metrics.
+	prose = regexp.MustCompile(`(?m)^ *#.*|\bprometheus\.\w+`)
 )
 
 func metricsOfRules(t *testing.T) []string {
@@ -54,7 +55,7 @@ func metricsOfRules(t *testing.T) []string {
 	for _, file := range ruleFiles() {
 		text, err := os.ReadFile(file)
 		etcdtest.OK(t, err)
-		names = append(names, metricName.FindAllString(comment.ReplaceAllString(string(text), ""), -1)...)
+		names = append(names, metricName.FindAllString(prose.ReplaceAllString(string(text), ""), -1)...)
 	}
 	slices.Sort(names)
 	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return strings.Contains(name, ":") })
