@@ -144,9 +144,9 @@ func (s Site) expandOpening(command string, in procedureInput) (lines []string, 
 		const result = "the plan has gone further on this machine."
 		return once(slices.Concat(SkipIf(reset.Holds(), result), SkipIf(rejoin.Holds(), result)), Machines{}), true
 	case beginReset:
-		return once(reset.SkipIfDone(s.Reload(), s.Start()), in.roles.Survivor(rejoiningServers)), true
+		return once(reset.SkipIfDone(s.Reload(), s.StartAndWait()), in.roles.Survivor(rejoiningServers)), true
 	case beginRejoin:
-		return once(rejoin.SkipIfDone(s.Reload(), s.Start()), in.roles.Rest(resettingServer, s.PlanID)), true
+		return once(rejoin.SkipIfDone(s.Reload(), s.StartAndWait()), in.roles.Rest(resettingServer, s.PlanID)), true
 	}
 	return nil, false
 }

@@ -90,7 +90,9 @@ func (c Change) SkipIfDone(restart ...[]string) []string {
 		"Run etcd-monitor diagnose here, or print a new plan to start again."
 	resume := []string{Call("fail", isDown)}
 	if len(restart) > 0 {
-		resume = append(slices.Concat(restart...), display.Require("becomes_true is_serving", isDown), stepIsFinished)
+		const isStarting = "The step has started etcd, which is not serving yet. " +
+			"Repeat the step in a minute. If that fails too, run etcd-monitor diagnose here."
+		resume = append(slices.Concat(restart...), display.Require("becomes_true is_serving", isStarting), stepIsFinished)
 	}
 	isServing := []string{display.Function("is_serving", c.serves)}
 	return display.If(c.Holds(), slices.Concat(isServing, SkipIf("becomes_true is_serving", c.Result), resume)...)

@@ -2,11 +2,14 @@ package recovery
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
 func TestOnlyDoubtfulMachinesCanBeConfirmed(t *testing.T) {
@@ -54,6 +57,57 @@ func TestOnePlanRestoresMembersInTheirOwnDirectories(t *testing.T) {
 	}
 }
 
+// overriddenUnit has a default directory, which the file conf/etcd may override. Only systemd knows that %p is etcd.
+const overriddenUnit = "Environment=ETCD_DATA_DIR=" + machineRoot + "/default\n" +
+	"EnvironmentFile=-" + machineRoot + "/conf/%p\nExecStart=/usr/bin/etcd $DAEMON_ARGS\n"
+
+func TestRestoreOnEmptyDiskIgnoresLeftoverCopy(t *testing.T) {
+	all := planScripts(t, restorePlan, platform.WithAssumedDataDir(siteOn(platform.Systemd), "--flag"))
+	for _, file := range []string{"%p", "etcd"} {
+		m := newMachine(t, installStandIns(t), 0, 2)
+		m.writeData("default", 2)
+		m.write("unit", strings.Replace(overriddenUnit, "%p", file, 1))
+		m.write("conf/etcd", "ETCD_DATA_DIR="+machineRoot+dataPath+"\n")
+
+		for _, step := range []string{"m2:", "all members: stops"} {
+			if out, ok, _ := m.run(all.find(t, step).block); !ok {
+				t.Fatalf("conf/%s, step %q: %s", file, step, out)
+			}
+		}
+		if state := m.state(); !strings.Contains(state, "db/etcd/member/wal/0.wal 3") {
+			t.Errorf("conf/%s: the planned directory is not restored:\n%s", file, state)
+		}
+	}
+}
+
+func TestOldDataIsMovedFromWhicheverSettingNamesIt(t *testing.T) {
+	site := platform.WithAssumedDataDir(siteOn(platform.Systemd), "--flag")
+	step := planScripts(t, forcePlan, site).find(t, "all except").block
+	for dir, file := range map[string]string{"default": "%p", "real": "etcd"} {
+		m := newMachine(t, installStandIns(t), 0, 2)
+		m.writeData(dir, 2)
+		m.write("unit", strings.Replace(overriddenUnit, "%p", file, 1))
+		m.write("conf/etcd", "ETCD_DATA_DIR="+machineRoot+"/"+dir+"\n")
+
+		if out, ok, _ := m.run(step); !ok || !strings.Contains(m.state(), dir+".old.") {
+			t.Errorf("%s: succeeded %t\n%s%s", dir, ok, out, m.state())
+		}
+	}
+}
+
+func TestRepeatedStepWaitsForSlowServer(t *testing.T) {
+	bin := installStandIns(t)
+	slow := strings.Replace(standIn, "\ncase ", "\n[ \"${2-}\" != --no-block ] || exit 0\ncase ", 1)
+	etcdtest.OK(t, os.WriteFile(filepath.Join(bin, "systemctl"), []byte(slow), 0o700))
+
+	for _, name := range []platform.Name{platform.K3s, platform.RKE2} {
+		m, step := newMachine(t, bin, 2, 2), planScripts(t, forcePlan, siteOn(name)).find(t, "the other servers").block
+		if out, ok, _ := m.run(step + "\nsystemctl stop server\n" + step); !ok || !strings.Contains(out, "an earlier attempt began") {
+			t.Errorf("%s: succeeded %t\n%s", name, ok, out)
+		}
+	}
+}
+
 func TestRestoreSparesAnotherClustersMemberOfTheSameName(t *testing.T) {
 	site := siteOn(platform.Systemd)
 	site.DataDir = machineRoot + "/m1.etcd"
@@ -66,7 +120,7 @@ func TestRestoreSparesAnotherClustersMemberOfTheSameName(t *testing.T) {
 	if ok || changed || !strings.Contains(out, "m2.etcd has unknown data") {
 		t.Fatalf("succeeded %t, changed %t: %s", ok, changed, out)
 	}
-	if out, ok, _ := m.run("export MACHINE_IS_RIGHT=" + strings.Fields(code)[0] + "\n" + prepare); !ok {
+	if out, ok, _ := m.run("export MACHINE_IS_RIGHT=" + strings.Fields(code)[0] + "\n" + prepare); !ok || !strings.Contains(out, "m2.etcd.\n") {
 		t.Errorf("after the confirmation: %s", out)
 	}
 }

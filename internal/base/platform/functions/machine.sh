@@ -71,6 +71,7 @@ dirs_in_unit() {
   ! settings_have 'config-file|CONFIG_FILE' || settings=$(printf '%s\n' "$settings" | files_in 'config[-_]file') || return 0
   printf '%s\n' "$settings" | values_of 'data[-_]dir' | sed "s/^/$doubt/"
 }
+has_unread_settings() { unit_settings "$1" | grep -q '^EnvironmentFile.*[%*?[]'; }
 settings_have() { printf '%s\n' "$settings" | grep -Eq "$1"; }
 
 dirs_in_manifest() { # Prints nothing unless the data directory is the whole volume etcd-data, as kubeadm writes it.
@@ -110,8 +111,11 @@ find_other_dir() {
 }
 
 # Doubtful settings never cause a refusal. But if the directory $1 is empty, they may lead to the data with the IDs $2.
+# If they also name $1, that data may be a leftover copy; several values then make no path.
 find_data_elsewhere() {
-  guess=$(configured_dirs | sort -u | paste -sd ' ' | sed 's/^?//')
+  guess=$(configured_dirs | sed 's/^?//' | sort -u | while read -r named; do
+    if same_path "$named" "$1" || holds_member "$named/member" "$2"; then printf '%s\n' "$named"; fi
+  done | paste -sd ' ')
   [ -n "$other_dir" ] || [ -e "$1/member" ] || ! holds_member "$guess/member" "$2" || other_dir=$guess
 }
 
