@@ -240,6 +240,9 @@ func (r *runner) compareAgain(ctx context.Context) error {
 	return nil
 }
 
+// errNeedless ends a step that turns out to be unnecessary after it has started.
+var errNeedless = errors.New("the step is no longer needed")
+
 // runStep runs one step. Once started, the step is completed even if ctx is cancelled. A step that runs in
 // rounds completes only its current round.
 func (r *runner) runStep(ctx context.Context, s Step) error {
@@ -270,6 +273,11 @@ func (r *runner) runStep(ctx context.Context, s Step) error {
 
 	result.Step, result.Took, result.Warning = s, time.Since(began).Seconds(), s.warning
 	own, others := clients.stop(s.member)
+	if errors.Is(err, errNeedless) {
+		result.State = Needless
+		r.notify()
+		return nil
+	}
 	if s.Action == Defrag {
 		result.OwnClients = &own
 		if len(f.Members) > 1 {
@@ -383,8 +391,11 @@ func (r *runner) do(ctx context.Context, handler stepHandler, f *Facts, s *Step)
 
 		// The transfer took time, in which a backup may have begun.
 		after, err := r.awaitAllowed(ctx, handler, s)
-		if err != nil || handler.skippable(&after, s) {
+		if err != nil {
 			return err
+		}
+		if handler.skippable(&after, s) {
+			return errNeedless
 		}
 		*f = after
 	}

@@ -160,3 +160,26 @@ func TestDefragmentationWaitsForRealBackup(t *testing.T) {
 		done(t, ours, o, p)
 	})
 }
+
+func TestDefragmentationThatBecomesNeedlessDuringTransferIsNotCalledDone(t *testing.T) {
+	s := &scripted{facts: healthy(3)}
+	s.before = func(what string) error {
+		switch what {
+		case "defragment 2":
+			s.facts.Leader.Leader = 3
+		case "lead 1":
+			status := s.facts.Member(3).Status
+			status.DBSize = status.DBInUse
+		}
+		return nil
+	}
+
+	defragment := Defragment{Members: []string{"m2", "m3"}}
+	defragment.MinGain = 1
+	r := runner{client: s}
+	result, err := r.run(t.Context(), defragment, defragment.Plan(s.facts))
+	etcdtest.OK(t, err)
+	if did, last := strings.Join(s.did, ", "), result.Steps[len(result.Steps)-1]; did != "defragment 2, lead 1" || last.State != Needless {
+		t.Errorf("calls %q, and the last step is %v", did, last.State)
+	}
+}
