@@ -16,27 +16,40 @@ import (
 const withheld = "(hidden, because the backup location may be shared with a cluster that you may not read)"
 
 // sharesBackups reports whether the backup location of a cluster may contain files of a hidden cluster. A directory
-// can have several paths, so a file in it can be evidence too, unless it is named after the cluster itself.
+// can have several paths, so a file in it can be evidence too.
 func (f scopedFleet) sharesBackups(v *fleet.View) bool {
 	if v.Backups == nil {
 		return false
 	}
 
-	isNamedAfter := func(cluster, file string) bool { return strings.HasPrefix(filepath.Base(file), cluster+"-") }
 	return slices.ContainsFunc(f.all.Configs(), func(other config.Cluster) bool {
-		// The files of prod-eu also begin with the name of prod, so the longer name wins.
-		extendsOwnName := isNamedAfter(v.Config.Name, other.Name)
-		isOwn := func(file string) bool {
-			return isNamedAfter(v.Config.Name, file) && (!extendsOwnName || !isNamedAfter(other.Name, file))
-		}
-		isForeign := func(n backup.Note) bool { return n.Reason.Foreign() && !isOwn(n.File) }
-		namesOther := func(b backup.Found) bool { return isNamedAfter(other.Name, b.Name) && !isOwn(b.Name) }
-		hasEvidence := slices.ContainsFunc(v.Backups.LeftOut, isForeign) || slices.ContainsFunc(v.Backups.All, namesOther)
-
 		path, err := filepath.Rel(v.Config.Backups.Place, other.Backups.Place)
 		isInside := err == nil && filepath.IsLocal(path)
-		return !f.visible[other.Name] && (isInside || hasEvidence)
+		return !f.visible[other.Name] && (isInside || mayHaveFileOf(other.Name, v.Config.Name, v.Backups.State))
 	})
+}
+
+// mayHaveFileOf reports whether the backups of the cluster named own include a file that may be the other cluster's.
+func mayHaveFileOf(other, own string, backups backup.State) bool {
+	isOwn := func(file string) bool {
+		// The files of prod-eu also begin with the name of prod, so the longer name wins.
+		base := filepath.Base(file)
+		return isNamedAfter(own, base) && (len(own) > len(other) || !isNamedAfter(other, base))
+	}
+	namesOther := func(file string) bool {
+		return !isOwn(file) && (isNamedAfter(other, file) || isNamedAfter(other, filepath.Base(file)))
+	}
+	isSuspect := func(n backup.Note) bool {
+		return n.Reason == backup.OtherName || n.Reason.Foreign() && !isOwn(n.File) || namesOther(n.File)
+	}
+
+	return slices.ContainsFunc(slices.Concat(backups.LeftOut, backups.Unread), isSuspect) ||
+		slices.ContainsFunc(backups.All, func(b backup.Found) bool { return namesOther(b.Name) })
+}
+
+// isNamedAfter reports whether a path begins with a cluster's name. In file names, a dash replaces each slash.
+func isNamedAfter(cluster, path string) bool {
+	return strings.HasPrefix(strings.ReplaceAll(path, "/", "-"), strings.ReplaceAll(cluster, "/", "-")+"-")
 }
 
 // redacted returns v without the file names and messages of a shared backup location. It copies what it changes,
