@@ -86,7 +86,7 @@ const otherHistoryMeaning = "either it is from another cluster with the same ID,
 // A restore lowers the revision, and the backups after it are the ones that matter. Two clusters are assumed only if
 // high and low revisions alternate, and no backup here is old enough to have been restored. The lower ones are then
 // left out, because the other cluster's backups must not hide that ours have stopped. Those of a cluster with higher
-// revisions are already known to be ahead.
+// revisions are already known to be ahead. If the oldest backup is the other cluster's, this looks like repeated restores.
 func outOfSequence(byTime []Found) []Note {
 	conflict := func(f Found, age string, other Found) Note {
 		text := fmt.Sprintf("it ends at revision %d, but the %s backup %s ends at %d: %s",
