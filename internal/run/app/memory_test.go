@@ -3,12 +3,15 @@ package app
 import (
 	"fmt"
 	"os"
+	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
@@ -38,14 +41,28 @@ func (m *memory) String() string {
 
 // features are enabled one after the other.
 var features = []struct {
-	name  string
-	flags []string
-	tls   bool
+	name           string
+	flags          []string
+	tls            bool
+	manyProcessors bool
 }{
-	{"scrapes only", []string{"--no-collector.digest", "--no-collector.probes"}, false},
-	{"and probes", []string{"--no-collector.digest"}, false},
-	{"and the digest (the defaults)", nil, false},
-	{"and TLS", nil, true},
+	{name: "scrapes only", flags: []string{"--no-collector.digest", "--no-collector.probes"}},
+	{name: "and probes", flags: []string{"--no-collector.digest"}},
+	{name: "and the digest (the defaults)"},
+	{name: "and TLS", tls: true},
+	{name: "the defaults, 32 processors", manyProcessors: true},
+	{name: "and TLS, 32 processors", tls: true, manyProcessors: true},
+}
+
+// onManyProcessors returns a program that runs binary as if the machine had 32 processors. GOMAXPROCS would not do,
+// because the exporter respects it. With -D, the exporter keeps the process ID. Tracing adds to its CPU time.
+func onManyProcessors(t *testing.T, binary string) string {
+	t.Helper()
+	script := "#!/bin/sh\nexec strace -D -f --seccomp-bpf -o /dev/null -e trace=sched_getaffinity " +
+		"-e inject=sched_getaffinity:poke_exit=@arg3=ffffffff " + display.ShellQuote(binary) + ` "$@"`
+	wrapper := filepath.Join(t.TempDir(), "etcd-monitor")
+	etcdtest.OK(t, os.WriteFile(wrapper, []byte(script), 0o700))
+	return wrapper
 }
 
 // ran has the measurements of an exporter under scrapes.
@@ -96,7 +113,11 @@ func none() time.Duration { return 0 }
 // members has its own cluster. ETCD_MONITOR_JUDGED names another binary to measure.
 func TestSoakMemoryAndCPUStayWithinBudget(t *testing.T) {
 	length := suite.SoakFor(t, 10*time.Minute)
+	if _, err := exec.LookPath("strace"); err != nil {
+		t.Skip("strace is not installed, so no larger machine can be simulated")
+	}
 	binary := judged(t)
+	programs := map[bool]string{false: binary, true: onManyProcessors(t, binary)}
 	plain, secured := fakeFleet(t, fleetClusters), fakeFleet(t, fleetClusters)
 	fleets := map[bool]string{false: fleetFile(t, plain), true: securedFile(t, secured)}
 	three, many := make([]ran, len(features)), make([]ran, len(features))
@@ -105,8 +126,9 @@ func TestSoakMemoryAndCPUStayWithinBudget(t *testing.T) {
 	var wg sync.WaitGroup
 	for i, f := range features {
 		e := etcdtest.New(t, etcdtest.Options{TLS: etcdtest.TLS{Client: f.tls, ClientAuth: f.tls}})
-		small := run(t, binary, slices.Concat(f.flags, certificates(e), []string{"--endpoints=" + strings.Join(e.Endpoints(), ",")})...)
-		large := run(t, binary, append(slices.Clip(f.flags), "--config.file="+fleets[f.tls])...)
+		program := programs[f.manyProcessors]
+		small := run(t, program, slices.Concat(f.flags, certificates(e), []string{"--endpoints=" + strings.Join(e.Endpoints(), ",")})...)
+		large := run(t, program, append(slices.Clip(f.flags), "--config.file="+fleets[f.tls])...)
 		wg.Go(func() { three[i] = soak(t, small, length, func() time.Duration { return e.CPU(t) }) })
 		wg.Go(func() { many[i] = soak(t, large, length, none) })
 	}
@@ -131,12 +153,18 @@ func TestSoakMemoryAndCPUStayWithinBudget(t *testing.T) {
 	row(fleetMembers, many)
 	t.Logf("%v\n%s", length, table.String())
 
-	const all = 2 // the defaults
-	for i, r := range three[all:] {
-		if own := median(r.memory.own); own > 13.5*(1<<20) {
-			t.Errorf("%d KiB of own memory with three members, want at most 13.5 MiB: %s", own>>10, features[all+i].name)
+	for i, f := range features {
+		own, resident := median(three[i].memory.own), median(three[i].memory.resident)
+		isWithinBudget := own <= 11.5*(1<<20) && resident < 50e6
+		if f.tls {
+			isWithinBudget = own <= 13.5*(1<<20)
+		}
+		if !isWithinBudget {
+			t.Errorf("three members, %s: %s, want at most 11.5 MiB own and 50 MB resident, or 13.5 MiB own with TLS", f.name, &three[i].memory)
 		}
 	}
+
+	const all = 2 // the defaults
 	if own := median(many[all].memory.own) >> 20; own > 48 {
 		t.Errorf("%d MiB of own memory with %d members, want at most 48", own, fleetMembers)
 	}
