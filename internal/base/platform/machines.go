@@ -169,14 +169,8 @@ func FollowOwnDir(s Site, plannedDir string, m Resident, runningIDs []uint64) []
 	if s.dataDirFlag == "" {
 		return nil
 	}
-
-	// A file that the step cannot find may name the planned directory, whose disk was lost, and leave a stale copy elsewhere.
-	findData := Call("find_data_elsewhere", OwnDir, encodeIDs(m.IDs...))
-	if s.unit() != "" {
-		findData = Call("has_unread_settings", s.unit()) + " || " + findData
-	}
 	return append(findOtherDir(s, OwnDir, runningIDs),
-		findData,
+		Call("find_data_to_replace", OwnDir, encodeIDs(m.IDs...), s.unit(), s.dataDirFlag),
 		Call("follow_other_dir", encodeIDs(m.IDs...), m.Name),
 		`[ -z "$other_dir" ] || `+Call("fail_with_other_dir", OwnDir, s.dataDirFlag),
 		Call("require_own_data", plannedDir, encodeIDs(m.IDs...), strings.Join(peerHosts(m), " ")))

@@ -166,7 +166,8 @@ func (s Site) rancherChanges(in procedureInput) (reset, rejoin Change) {
 
 // expandCommand expands one command or placeholder from the platform table into script lines.
 func (s Site) expandCommand(command string, in procedureInput) []string {
-	if s.PlanID == "" && (command == recordReset || command == recordRejoin) {
+	isRecord := slices.Contains([]string{recordReset, recordRejoin, recordResetStart, recordRejoinStart}, command)
+	if isRecord && s.PlanID == "" {
 		return nil
 	}
 
@@ -180,6 +181,10 @@ func (s Site) expandCommand(command string, in procedureInput) []string {
 		return []string{reset.Record()}
 	case recordRejoin:
 		return []string{rejoin.Record()}
+	case recordResetStart:
+		return reset.RecordStart()
+	case recordRejoinStart:
+		return rejoin.RecordStart()
 	case moveDBAside:
 		return append([]string{Call("require_unused", db+"/etcd")}, MoveToNewDirectory(db, db+".old")...)
 	case requireBackup:

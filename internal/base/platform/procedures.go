@@ -218,6 +218,7 @@ const (
 // rancherReset returns the procedure that resets a cluster of k3s or RKE2. flags is empty or begins with a space.
 func rancherReset(p Platform, text, flags string, checks ...string) procedure {
 	reset := string(p.Name) + " server{root} --cluster-reset" + flags
+	start := []string{"systemctl daemon-reload", "systemctl start {unit}"}
 	return procedure{
 		outline: "all servers: stops them, resets the cluster on one, moves the others' data aside, starts them",
 		text:    text,
@@ -228,11 +229,11 @@ func rancherReset(p Platform, text, flags string, checks ...string) procedure {
 		}, {
 			on: resettingServer, does: "starts a new cluster", heading: "# On one, whose configuration must not have the key server:",
 			text:     `reset the cluster and start it. This server's configuration must not have the key "server".`,
-			commands: slices.Concat([]string{beginReset, requireBackup}, checks, []string{reset, recordReset, "systemctl daemon-reload", "systemctl start {unit}"}),
+			commands: slices.Concat([]string{beginReset, requireBackup}, checks, []string{reset, recordReset}, start, []string{recordResetStart}),
 		}, {
 			on: rejoiningServers, does: "moves the data aside, joins the new cluster", heading: "# On the others:",
 			text:     `move the data aside and rejoin. In their configuration, the key "server" must lead to a running server.`,
-			commands: []string{beginRejoin, moveDBAside, recordRejoin, "systemctl daemon-reload", "systemctl start {unit}"},
+			commands: slices.Concat([]string{beginRejoin, moveDBAside, recordRejoin}, start, []string{recordRejoinStart}),
 		}},
 	}
 }

@@ -70,6 +70,18 @@ func (c Change) Record() string {
 	return Call("mkdir -p", string(c.Mark)+"/"+c.Name, string(c.Mark)+"/") + `"$(` + Call("data_stamp", c.DataDir) + `)"`
 }
 
+// started is the marker of a start that has worked.
+func (c Change) started() Mark { return c.Mark + Mark("/"+c.Name+".started") }
+
+// RecordStart returns the lines that belong after the step's start of etcd. A repeat then leaves a stopped etcd
+// alone, because somebody may have stopped it on purpose.
+func (c Change) RecordStart() []string {
+	if c.serves == "" {
+		return nil
+	}
+	return []string{Call("mkdir -p", string(c.started()))}
+}
+
 // Holds returns a shell condition that is true if the change was made, and the data still shows it.
 func (c Change) Holds() string {
 	shown := Call("has_marked_data", string(c.Mark), c.DataDir)
@@ -92,7 +104,10 @@ func (c Change) SkipIfDone(restart ...[]string) []string {
 	if len(restart) > 0 {
 		const isStarting = "The step has started etcd, which is not serving yet. " +
 			"Repeat the step in a minute. If that fails too, run etcd-monitor diagnose here."
-		resume = append(slices.Concat(restart...), display.Require("becomes_true is_serving", isStarting), stepIsFinished)
+		resume = slices.Concat(
+			display.If(c.started().Exists(), resume...),
+			slices.Concat(restart...),
+			[]string{display.Require("becomes_true is_serving", isStarting)}, c.RecordStart(), []string{stepIsFinished})
 	}
 	isServing := []string{display.Function("is_serving", c.serves)}
 	return display.If(c.Holds(), slices.Concat(isServing, SkipIf("becomes_true is_serving", c.Result), resume)...)
@@ -106,13 +121,12 @@ func (c Change) Resumable(undo []string) (opening, closing []string) {
 		return c.SkipIfDone(), nil
 	}
 
-	started := c.Mark + "/started"
-	closing = []string{Call("mkdir -p", string(started))}
+	closing = c.RecordStart()
 	resume := slices.Concat(
 		[]string{"serves=$(becomes_true is_serving && echo yes || echo no)"}, // The undo may restart etcd, so this comes first.
 		undo,
 		display.If(`[ "$serves" = yes ]`, closing[0], stepIsFinished))
-	return display.IfElse(started.Exists(), c.SkipIfDone(), display.If(c.Holds(), resume...)), closing
+	return display.IfElse(c.started().Exists(), c.SkipIfDone(), display.If(c.Holds(), resume...)), closing
 }
 
 const stepIsFinished = "echo 'The step has succeeded: it has finished what an earlier attempt began.' >&2; exit 0"

@@ -26,6 +26,9 @@ const (
 	recordReset     = "{reset}"             // records that [Change]
 	recordRejoin    = "{rejoined}"          // records that [Change]
 
+	recordResetStart  = "{started after reset}"  // see [Change.RecordStart]
+	recordRejoinStart = "{started after rejoin}" // see [Change.RecordStart]
+
 	moveDBAside         = "{move db}"      // moves the data of k3s or RKE2 aside
 	requireRestoreSpace = "{room beside}"  // checks for space to restore next to the old data
 	requireReplaceSpace = "{room instead}" // checks for space to restore after the old data is moved out

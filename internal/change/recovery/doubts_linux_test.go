@@ -69,10 +69,13 @@ func TestRestoreOnEmptyDiskIgnoresLeftoverCopy(t *testing.T) {
 		m.write("unit", strings.Replace(overriddenUnit, "%p", file, 1))
 		m.write("conf/etcd", "ETCD_DATA_DIR="+machineRoot+dataPath+"\n")
 
-		for _, step := range []string{"m2:", "all members: stops"} {
-			if out, ok, _ := m.run(all.find(t, step).block); !ok {
-				t.Fatalf("conf/%s, step %q: %s", file, step, out)
-			}
+		// The copy could also be the data that etcd uses, unless the step has read the file.
+		out, ok, _ := m.run(all.find(t, "m2:").block)
+		if warns := strings.Contains(out, "default has data of this member"); !ok || warns != (file == "%p") {
+			t.Fatalf("conf/%s: succeeded %t: %s", file, ok, out)
+		}
+		if out, ok, _ := m.run(all.find(t, "all members: stops").block); !ok {
+			t.Fatalf("conf/%s: %s", file, out)
 		}
 		if state := m.state(); !strings.Contains(state, "db/etcd/member/wal/0.wal 3") {
 			t.Errorf("conf/%s: the planned directory is not restored:\n%s", file, state)
@@ -102,9 +105,20 @@ func TestRepeatedStepWaitsForSlowServer(t *testing.T) {
 
 	for _, name := range []platform.Name{platform.K3s, platform.RKE2} {
 		m, step := newMachine(t, bin, 2, 2), planScripts(t, forcePlan, siteOn(name)).find(t, "the other servers").block
-		if out, ok, _ := m.run(step + "\nsystemctl stop server\n" + step); !ok || !strings.Contains(out, "an earlier attempt began") {
+		lastStart := strings.LastIndex(step, "systemctl start")
+		m.run(step[:lastStart] + "false " + step[lastStart:])
+		if out, ok, _ := m.run(step); !ok || !strings.Contains(out, "an earlier attempt began") {
 			t.Errorf("%s: succeeded %t\n%s", name, ok, out)
 		}
+	}
+}
+
+func TestFinishedStepLeavesStoppedServerAlone(t *testing.T) {
+	all := planScripts(t, forcePlan, siteOn(platform.K3s))
+	m, step := newMachine(t, installStandIns(t), 2, 2), all.find(t, "the other servers").block
+	m.run(step + "\nsystemctl stop k3s")
+	if out, ok, changed := m.run(step); ok || changed || !strings.Contains(out, "etcd is not serving") {
+		t.Errorf("succeeded %t, changed %t\n%s", ok, changed, out)
 	}
 }
 

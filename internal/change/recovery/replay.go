@@ -148,7 +148,8 @@ func (p *planner) replayStep(s *Source) platform.ManualStep {
 		// The examined files may be repaired again, and on any machine, for as long as etcd has not started from them.
 		isNotDue := "! " + host.UnchangedCondition + " || " + runs
 		opening := display.If(isNotDue, append(repaired.SkipIfDone(site.Start()), p.machineToRepair(s).Require()...)...)
-		return slices.Concat(opening, host.ReplayLines(s.replay, site, p.memberGuard(site)), []string{repaired.Record()}, site.Start())
+		replay := host.ReplayLines(s.replay, site, p.memberGuard(site))
+		return slices.Concat(opening, replay, []string{repaired.Record()}, site.Start(), repaired.RecordStart())
 	})
 }
 

@@ -71,7 +71,6 @@ dirs_in_unit() {
   ! settings_have 'config-file|CONFIG_FILE' || settings=$(printf '%s\n' "$settings" | files_in 'config[-_]file') || return 0
   printf '%s\n' "$settings" | values_of 'data[-_]dir' | sed "s/^/$doubt/"
 }
-has_unread_settings() { unit_settings "$1" | grep -q '^EnvironmentFile.*[%*?[]'; }
 settings_have() { printf '%s\n' "$settings" | grep -Eq "$1"; }
 
 dirs_in_manifest() { # Prints nothing unless the data directory is the whole volume etcd-data, as kubeadm writes it.
@@ -117,6 +116,16 @@ find_data_elsewhere() {
     if same_path "$named" "$1" || holds_member "$named/member" "$2"; then printf '%s\n' "$named"; fi
   done | paste -sd ' ')
   [ -n "$other_dir" ] || [ -e "$1/member" ] || ! holds_member "$guess/member" "$2" || other_dir=$guess
+}
+
+# Is like find_data_elsewhere, but only warns if the unit $3 has a file that only systemd can find. That file may name
+# $1, whose disk was lost. The flag $4 sets the directory of the plan.
+find_data_to_replace() {
+  [ -z "$other_dir" ] || return 0
+  find_data_elsewhere "$1" "$2"
+  [ -n "$other_dir" ] && unit_settings "$3" | grep -q '^EnvironmentFile.*[%*?[]' || return 0
+  echo "Warning: $other_dir has data of this member, but the plan restores $1. If etcd starts from the former, do not go on: print a plan with $4." >&2
+  other_dir=''
 }
 
 # Fails if own_dir differs from the planned directory $1, and has data that neither the IDs $2 nor the peer hosts $3 tie
