@@ -50,12 +50,12 @@ func (r Restore) chooseDir(site platform.Site, i int) (choose, check []string) {
 	return choose, platform.FollowOwnDir(site, r.plannedDir, r.machineOf(i).Own[0], r.oldIDsAt(m))
 }
 
-// rememberDir returns the lines that record and print the chosen directory, if it is not the planned one.
+// rememberDir returns the lines that print the chosen directory, and record it if it is not the planned one.
 func (r Restore) rememberDir() []string {
 	if r.plannedDir == "" {
 		return nil
 	}
-	return display.If(`[ "$own_dir" != `+display.ShellQuote(r.plannedDir)+" ] || [ -L "+r.dirLink()+" ]",
-		platform.Call("mkdir -p", path.Dir(r.plannedDir)), `ln -sfn "$own_dir" `+r.dirLink(),
-		`echo "On this machine, the plan restores the data directory $own_dir." >&2`)
+	link := display.If(`[ "$own_dir" != `+display.ShellQuote(r.plannedDir)+" ] || [ -L "+r.dirLink()+" ]",
+		platform.Call("mkdir -p", path.Dir(r.plannedDir)), `ln -sfn "$own_dir" `+r.dirLink())
+	return append(link, `echo "On this machine, the plan restores the data directory $own_dir." >&2`)
 }
