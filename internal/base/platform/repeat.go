@@ -100,17 +100,16 @@ func (c Change) SkipIfDone(restart ...[]string) []string {
 
 	const isDown = "This plan has already changed this machine, but etcd is not serving. " +
 		"Run etcd-monitor diagnose here, or print a new plan to start again."
-	resume := []string{Call("fail", isDown)}
+	ifServing, ifDown := []string{Call(alreadyDone, c.Result)}, []string{Call("fail", isDown)}
 	if len(restart) > 0 {
-		const isStarting = "The step has started etcd, which is not serving yet. " +
-			"Repeat the step in a minute. If that fails too, run etcd-monitor diagnose here."
-		resume = slices.Concat(
-			display.If(c.started().Exists(), resume...),
-			slices.Concat(restart...),
-			[]string{display.Require("becomes_true is_serving", isStarting)}, c.RecordStart(), []string{stepIsFinished})
+		const isStarting = "The step has started etcd, which is not serving yet. Repeat the step in a minute to check."
+		awaitStart := []string{display.Require("becomes_true is_serving", isStarting), stepIsFinished}
+		ifServing = append(c.RecordStart(), ifServing...)
+		ifDown = slices.Concat(display.If(c.started().Exists(), ifDown...), slices.Concat(restart...), c.RecordStart(), awaitStart)
 	}
+
 	isServing := []string{display.Function("is_serving", c.serves)}
-	return display.If(c.Holds(), slices.Concat(isServing, SkipIf("becomes_true is_serving", c.Result), resume)...)
+	return display.If(c.Holds(), slices.Concat(isServing, display.If("becomes_true is_serving", ifServing...), ifDown)...)
 }
 
 // Resumable is like [Change.SkipIfDone] for a start that must not be repeated once it has worked, and that leaves

@@ -63,22 +63,25 @@ const overriddenUnit = "Environment=ETCD_DATA_DIR=" + machineRoot + "/default\n"
 
 func TestRestoreOnEmptyDiskIgnoresLeftoverCopy(t *testing.T) {
 	all := planScripts(t, restorePlan, platform.WithAssumedDataDir(siteOn(platform.Systemd), "--flag"))
-	for _, file := range []string{"%p", "etcd"} {
+	for _, c := range []struct {
+		file, dir string
+		warns     bool // The copy could also be the data that etcd uses.
+	}{
+		{file: "%p", dir: machineRoot + dataPath, warns: true},
+		{file: "etcd", dir: "${DISK}", warns: true},
+		{file: "etcd", dir: machineRoot + dataPath},
+	} {
 		m := newMachine(t, installStandIns(t), 0, 2)
 		m.writeData("default", 2)
-		m.write("unit", strings.Replace(overriddenUnit, "%p", file, 1))
-		m.write("conf/etcd", "ETCD_DATA_DIR="+machineRoot+dataPath+"\n")
+		m.write("unit", strings.Replace(overriddenUnit, "%p", c.file, 1))
+		m.write("conf/etcd", "ETCD_DATA_DIR="+c.dir+"\n")
 
-		// The copy could also be the data that etcd uses, unless the step has read the file.
 		out, ok, _ := m.run(all.find(t, "m2:").block)
-		if warns := strings.Contains(out, "default has data of this member"); !ok || warns != (file == "%p") {
-			t.Fatalf("conf/%s: succeeded %t: %s", file, ok, out)
+		if !ok || strings.Contains(out, "default has data of this member") != c.warns || !strings.Contains(out, dataPath+".\n") {
+			t.Errorf("%+v: succeeded %t: %s", c, ok, out)
 		}
-		if out, ok, _ := m.run(all.find(t, "all members: stops").block); !ok {
-			t.Fatalf("conf/%s: %s", file, out)
-		}
-		if state := m.state(); !strings.Contains(state, "db/etcd/member/wal/0.wal 3") {
-			t.Errorf("conf/%s: the planned directory is not restored:\n%s", file, state)
+		if out, ok, _ := m.run(all.find(t, "all members: stops").block); !ok || !strings.Contains(m.state(), "db/etcd/member/wal/0.wal 3") {
+			t.Errorf("%+v: the planned directory is not restored: %s%s", c, out, m.state())
 		}
 	}
 }
@@ -115,10 +118,18 @@ func TestRepeatedStepWaitsForSlowServer(t *testing.T) {
 
 func TestFinishedStepLeavesStoppedServerAlone(t *testing.T) {
 	all := planScripts(t, forcePlan, siteOn(platform.K3s))
-	m, step := newMachine(t, installStandIns(t), 2, 2), all.find(t, "the other servers").block
-	m.run(step + "\nsystemctl stop k3s")
-	if out, ok, changed := m.run(step); ok || changed || !strings.Contains(out, "etcd is not serving") {
-		t.Errorf("succeeded %t, changed %t\n%s", ok, changed, out)
+	step := all.find(t, "the other servers").block
+	lastRecord := strings.LastIndex(step, "mkdir -p")
+	endedAfterStart := step[:lastRecord] + "false " + step[lastRecord:]
+
+	for name, runs := range map[string][]string{"at once": {step}, "by its repeat": {endedAfterStart, step}} {
+		m := newMachine(t, installStandIns(t), 2, 2)
+		for _, block := range append(runs, "systemctl stop k3s") {
+			m.run(block)
+		}
+		if out, ok, changed := m.run(step); ok || changed || !strings.Contains(out, "etcd is not serving") {
+			t.Errorf("finished %s: succeeded %t, changed %t\n%s", name, ok, changed, out)
+		}
 	}
 }
 
