@@ -36,9 +36,7 @@ func mayHaveFileOf(other, own string, backups backup.State) bool {
 		base := filepath.Base(file)
 		return isNamedAfter(own, base) && (len(own) > len(other) || !isNamedAfter(other, base))
 	}
-	namesOther := func(file string) bool {
-		return !isOwn(file) && (isNamedAfter(other, file) || isNamedAfter(other, filepath.Base(file)))
-	}
+	namesOther := func(file string) bool { return !isOwn(file) && isNamedAfter(other, file) }
 	isSuspect := func(n backup.Note) bool {
 		return n.Reason == backup.OtherName || n.Reason.Foreign() && !isOwn(n.File) || namesOther(n.File)
 	}
@@ -47,9 +45,13 @@ func mayHaveFileOf(other, own string, backups backup.State) bool {
 		slices.ContainsFunc(backups.All, func(b backup.Found) bool { return namesOther(b.Name) })
 }
 
-// isNamedAfter reports whether a path begins with a cluster's name. In file names, a dash replaces each slash.
+// isNamedAfter reports whether an element of a path is a cluster's name, or begins with it and a dash. The dot of a
+// hidden file is ignored. In file names, a dash replaces each slash of the name.
 func isNamedAfter(cluster, path string) bool {
-	return strings.HasPrefix(strings.ReplaceAll(path, "/", "-"), strings.ReplaceAll(cluster, "/", "-")+"-")
+	prefix := strings.ReplaceAll(cluster, "/", "-") + "-"
+	return slices.ContainsFunc(strings.Split(path, "/"), func(element string) bool {
+		return strings.HasPrefix(strings.TrimPrefix(element, ".")+"-", prefix)
+	})
 }
 
 // redacted returns v without the file names and messages of a shared backup location. It copies what it changes,

@@ -28,7 +28,11 @@ func TestFileShowsSharedLocationOnlyIfItIsNotTheClustersOwn(t *testing.T) {
 		{own: "prod-eu", hidden: "prod", file: "prod-eu-1.db"},
 		{own: "shop", hidden: "payroll", file: "payroll/snap.db", shared: true},
 		{own: "shop", hidden: "hr/payroll", file: "hr-payroll-1.db", shared: true},
+		{own: "shop", hidden: "payroll", file: "payroll", shared: true},
+		{own: "shop", hidden: "payroll", file: ".payroll-1.db", shared: true},
+		{own: "shop", hidden: "payroll", file: "daily/payroll/snap.db", shared: true},
 		{own: "shop", hidden: "payroll", file: "shop/shop-1.db"},
+		{own: "prod-eu", hidden: "prod", file: "prod-eu/prod-eu-1.db"},
 	} {
 		for _, state := range []backup.State{
 			{All: []backup.Found{{Name: c.file}}},
