@@ -222,14 +222,15 @@ func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.
 		fmt.Fprint(stderr, shellComment("etcd-monitor: warning: the steps can tell machines apart only by their addresses: "+err.Error()))
 	}
 
-	now := time.Now()
-	token := cmp.Or(s.token, "etcd-cluster-"+now.UTC().Format("20060102T150405Z"))
+	// The token determines the members' IDs, by which the steps tell restored data from that of an earlier plan.
+	planID := newPlanID()
+	token := cmp.Or(s.token, "etcd-cluster-"+planID)
 	unpack, file := contents.UnpackCommand(ctx, s.file)
 	restore := snapshot.Restore{
 		File: file, Members: r.Members, Listed: listed, Token: token, DataDir: dataDir, Copied: contents.Copied, UnpackCommand: unpack,
-		TokenIsGiven: s.token != "", PlanID: newPlanID(), Size: contents.UnpackedSize(), SHA256: contents.UnpackedSHA256(),
+		TokenIsGiven: s.token != "", PlanID: planID, Size: contents.UnpackedSize(), SHA256: contents.UnpackedSHA256(),
 	}
-	s.planRevision(&restore, contents, now, stderr)
+	s.planRevision(&restore, contents, time.Now(), stderr)
 	if datadir.Contains(s.file) {
 		if restore.CopyTo, err = datadir.DirOutsideMember(); err != nil {
 			return none, err
