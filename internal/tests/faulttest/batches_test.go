@@ -49,6 +49,16 @@ func (l *sizeLog) compact() {
 	etcdtest.OK(l.t, err)
 	_, err = l.client.Compact(l.t.Context(), last.Header.Revision, clientv3.WithCompactPhysical())
 	etcdtest.OK(l.t, err)
+
+	// Freed pages count as in use until a later transaction, and an idle member commits none.
+	etcdtest.Eventually(l.t, time.Minute, "the compacted revisions count as free", func() bool {
+		_, err := l.client.Put(l.t.Context(), "batch", "done")
+		etcdtest.OK(l.t, err)
+		status, err := l.member.Status(l.t.Context())
+		etcdtest.OK(l.t, err)
+
+		return status.DbSizeInUse < status.DbSize/4
+	})
 }
 
 // evaluation gives the sizes to both rule sets. An exporter's own forecast would be in real time, and is left out.
