@@ -38,6 +38,7 @@ func TestOnePlanRestoresMembersInTheirOwnDirectories(t *testing.T) {
 		"m2.etcd":  "",
 		"real":     "ExecStart=/bin/etcd --data-dir=" + machineRoot + "/real",
 		"doubtful": "SyslogIdentifier=%n\nExecStart=/bin/etcd --data-dir=" + machineRoot + "/doubtful",
+		"override": "Environment=ETCD_DATA_DIR=" + machineRoot + "/default\nExecStart=/bin/etcd --data-dir=" + machineRoot + "/override",
 	} {
 		site := siteOn(platform.Systemd)
 		site.DataDir = machineRoot + "/m1.etcd"

@@ -118,13 +118,13 @@ find_data_elsewhere() {
   [ -n "$other_dir" ] || [ -e "$1/member" ] || ! holds_member "$guess/member" "$2" || other_dir=$guess
 }
 
-# Is like find_data_elsewhere, but only warns if the unit $3 has several values, or a file that only systemd can find.
-# They may mean $1, whose disk was lost. The flag $4 sets the directory of the plan.
+# Is like find_data_elsewhere, but only warns if the unit $3 has a value that is no plain path, or a file that only
+# systemd can find. Either may mean $1, whose disk was lost. The flag $4 sets the directory of the plan.
 find_data_to_replace() {
   [ -z "$other_dir" ] || return 0
   find_data_elsewhere "$1" "$2"
   [ -n "$other_dir" ] || return 0
-  [ "$(configured_dirs | sort -u | wc -l)" -gt 1 ] || unit_settings "$3" | grep -q '^EnvironmentFile.*[%*?[]' || return 0
+  configured_dirs | grep -Eqv '^[?]?/[^$%]*$' || unit_settings "$3" | grep -q '^EnvironmentFile.*[%*?[]' || return 0
   echo "Warning: $other_dir has data of this member, but the plan restores $1. If etcd starts from the former, do not go on: print a plan with $4." >&2
   other_dir=''
 }
