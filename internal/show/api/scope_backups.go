@@ -45,13 +45,18 @@ func mayHaveFileOf(other, own string, backups backup.State) bool {
 		slices.ContainsFunc(backups.All, func(b backup.Found) bool { return namesOther(b.Name) })
 }
 
-// isNamedAfter reports whether an element of a path is a cluster's name, or begins with it and a dash. The dot of a
-// hidden file is ignored. In file names, a dash replaces each slash of the name.
+// isNamedAfter reports whether a path has a cluster's name at the start of an element, which may be hidden by a dot.
+// A slash in the name is a dash in a file's name, and separates directories otherwise.
 func isNamedAfter(cluster, path string) bool {
 	prefix := strings.ReplaceAll(cluster, "/", "-") + "-"
-	return slices.ContainsFunc(strings.Split(path, "/"), func(element string) bool {
-		return strings.HasPrefix(strings.TrimPrefix(element, ".")+"-", prefix)
-	})
+	elements := strings.Split(path, "/")
+	for i := range elements {
+		rest := strings.Join(elements[i:], "-") + "-"
+		if strings.HasPrefix(rest, prefix) || strings.HasPrefix(rest, "."+prefix) {
+			return true
+		}
+	}
+	return false
 }
 
 // redacted returns v without the file names and messages of a shared backup location. It copies what it changes,
