@@ -16,10 +16,20 @@ import (
 // runnable has one platform for each way to stop and start etcd that a drill can stand in for, and none.
 var runnable = []platform.Name{platform.Systemd, "", platform.Kubeadm, platform.Compose}
 
-var planID = regexp.MustCompile(`\d{8}T\d{6}\.\d{3}Z`)
+const tokenPrefix = "etcd-cluster-"
 
-// reprinted returns the plan with an ID that no machine knows.
-func reprinted(plan string) string { return planID.ReplaceAllString(plan, "${0}-again") }
+var planID = regexp.MustCompile(`(` + tokenPrefix + `)?\d{8}T\d{6}\.\d{3}Z`)
+
+// reprinted returns the plan with an ID that no machine knows. It keeps the token, from which the plan's
+// cluster and member IDs were computed.
+func reprinted(plan string) string {
+	return planID.ReplaceAllStringFunc(plan, func(id string) string {
+		if strings.HasPrefix(id, tokenPrefix) {
+			return id
+		}
+		return id + "-again"
+	})
+}
 
 // recoverCarelessly pastes the whole plan on each machine, without what is only in words. Unless that was enough, it
 // then follows a new print of the plan. It returns the one that has worked.
