@@ -1,6 +1,8 @@
 package drill
 
 import (
+	"time"
+
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
@@ -90,6 +92,8 @@ var resultDrills = []Drill{{
 		carryOut(s, m1.Run(restore+"first.db"))
 		m1.Run("etcdctl put later value", "etcdctl snapshot save later.db", "gzip -k later.db")
 
+		// The revision follows the clock in whole seconds, so a plan of the same second would get the fixed bump.
+		time.Sleep(time.Second)
 		plan := m1.Run("TMPDIR=/dev/null " + restore + "later.db.gz --initial-cluster=m1=" + m1.PeerURL())
 		carryOut(s, plan)
 		s.RequireOutput(m1.Run("etcdctl get x -w fields"), `"Revision" : `+s.Find(plan, `last < (\d+)`)+"\n")
