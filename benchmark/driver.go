@@ -109,7 +109,7 @@ func (d *driver) dial(ctx context.Context, e rpc.Engine, endpoint string, inFlig
 	}
 
 	conn, err := e.Dial(ctx, rpc.Target{
-		Endpoint: endpoint, TLS: d.observer.source.Dialer().TLSConfig(endpoint), Token: l.current,
+		Endpoint: endpoint, TLS: d.observer.looker.Observer.Dialer().TLSConfig(endpoint), Token: l.current,
 		Timeout: timeout, InFlight: inFlight, Dial: d.dialer(),
 	})
 	return conn, l, err

@@ -33,7 +33,7 @@ func (d *driver) login(ctx context.Context, endpoint string) (*login, error) {
 	d.mu.Lock()
 	l := d.logins[endpoint]
 	if l == nil {
-		l = &login{dialer: d.observer.source.Dialer(), endpoint: endpoint, patience: d.c.Timeout, turn: make(chan struct{}, 1)}
+		l = &login{dialer: d.observer.looker.Observer.Dialer(), endpoint: endpoint, patience: d.c.Timeout, turn: make(chan struct{}, 1)}
 		d.logins[endpoint] = l
 	}
 	d.mu.Unlock()

@@ -10,6 +10,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/look"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/membermetrics"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
 )
@@ -18,8 +19,7 @@ import (
 // stops the run if it is unsafe to continue.
 type observer struct {
 	c        Config
-	source   *observe.Observer
-	reader   *membermetrics.Reader
+	looker   *look.Looker
 	scouts   *scouts       // used by the preflight check, and then by monitor
 	wake     chan struct{} // makes monitor poll the cluster immediately
 	budget   *quotaBudget
@@ -42,37 +42,33 @@ func newObserver(c Config) (*observer, error) {
 	if len(c.Cluster.Endpoints) == 0 {
 		return nil, noEndpointsError(c.Cluster)
 	}
-	source, err := observe.New(observe.Options{Cluster: c.Cluster, Logger: c.Logger})
+	looker, err := look.Open(c.Cluster, c.Logger)
 	if err != nil {
 		return nil, err
 	}
-	reader := membermetrics.New(membermetrics.Options{
-		Cluster: c.Cluster.Name, Logger: c.Logger, DialTimeout: c.Cluster.DialTimeout, Network: c.Cluster.Network,
-	})
 	return &observer{
-		c: c, source: source, reader: reader, scouts: newScouts(c, source.Dialer()),
+		c: c, looker: looker, scouts: newScouts(c, looker.Observer.Dialer()),
 		wake: make(chan struct{}, 1), budget: newQuotaBudget(c),
 	}, nil
 }
 
 func (o *observer) close() {
 	o.scouts.close()
-	o.reader.Close()
-	o.source.Close()
+	o.looker.Close()
 }
 
 // refreshQuotas starts a background scrape to find missing database quotas, because some members expose their
 // quota only as a metric. It does not wait for the result.
 func (o *observer) refreshQuotas(ctx context.Context) {
-	o.reader.FollowMembers(o.c.Cluster, o.source)
-	o.reader.RefreshQuotas(ctx, membermetrics.QuotaMissing(o.source.Members()))
+	o.looker.Metrics.FollowMembers(o.c.Cluster, o.looker.Observer)
+	o.looker.Metrics.RefreshQuotas(ctx, membermetrics.QuotaMissing(o.looker.Observer.Members()))
 }
 
 // quotas returns the known quotas of the members that have a Status. configured is the fallback, or 0 for none.
 func (o *observer) quotas(v cluster.Verdict, configured int64) map[cluster.ID]cluster.Quota {
 	quotas := map[cluster.ID]cluster.Quota{}
 	for _, m := range v.Members {
-		fromMetrics := cmp.Or(o.reader.Quota(m.ID), o.scouts.quotas[m.ID])
+		fromMetrics := cmp.Or(o.looker.Metrics.Quota(m.ID), o.scouts.quotas[m.ID])
 		if quota, known := cluster.QuotaOf(m.Status, fromMetrics, configured).Get(); known {
 			quotas[m.ID] = quota
 		}
@@ -84,13 +80,15 @@ func (o *observer) quotas(v cluster.Verdict, configured int64) map[cluster.ID]cl
 func (o *observer) metrics(ctx context.Context) map[cluster.ID]cluster.Digest {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	o.reader.FollowMembers(o.c.Cluster, o.source)
-	o.reader.Refresh(ctx, membermetrics.Want{})
-	return o.reader.Digests()
+	return o.looker.Digests(ctx, membermetrics.Want{})
 }
 
 func (o *observer) observe(ctx context.Context) observe.Round {
-	round := o.source.Observe(ctx)
+	return o.record(ctx, o.looker.Observer.Observe(ctx))
+}
+
+// record takes note of a round, and returns it.
+func (o *observer) record(ctx context.Context, round observe.Round) observe.Round {
 	o.refreshQuotas(ctx)
 
 	o.mu.Lock()

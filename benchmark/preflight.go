@@ -1,6 +1,7 @@
 package benchmark
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/look"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
@@ -22,8 +24,9 @@ func (o *observer) preflight(ctx context.Context) error {
 	deadline := time.Now().Add(o.c.Cluster.DialTimeout)
 	for {
 		check := o.budget.beginCheck()
-		round := o.observe(ctx)
-		err := checkQuorum(round.Verdict, o.c)
+		seen := o.looker.Once(ctx)
+		round := o.record(ctx, seen.Round)
+		err := checkMembers(&seen, o.c)
 		if err == nil {
 			err = o.checkFuse(ctx, check, round)
 		}
@@ -70,6 +73,24 @@ func noEndpointsError(c config.Cluster) error {
 		return fmt.Errorf("no endpoints were found at %s (dns_srv)", c.DNSSRV)
 	}
 	return errors.New("no endpoints are configured")
+}
+
+// checkMembers fails if the state of the members would distort the result, or keep the run from deleting its keys.
+func checkMembers(seen *look.Look, c Config) error {
+	v := &seen.Verdict
+	if why := cmp.Or(cluster.DescribeDefragmentation(v, seen.Defragmenting), cluster.DescribeDivergence(v, seen.Findings)); why != "" {
+		return errors.New("refusing to start the benchmark: " + why)
+	}
+	if err := checkQuorum(*v, c); err != nil {
+		return err
+	}
+
+	for _, m := range v.Members {
+		if m.Configured && cluster.IsFalse(m.Confirmed) {
+			return fmt.Errorf("refusing to start the benchmark: member %s responds, but has no contact with the quorum", m.Label)
+		}
+	}
+	return nil
 }
 
 // checkQuorum fails unless all configured endpoints respond and the cluster has
@@ -133,6 +154,10 @@ func (o *observer) warnOfUnprotectedMembers(v cluster.Verdict, quotas map[cluste
 // check returns an error if the run must stop to protect the cluster. It skips the quota check for
 // members whose quota is unknown.
 func (f Fuse) check(v cluster.Verdict, quotas map[cluster.ID]cluster.Quota) error {
+	if split := cluster.DescribeSplit(&v); split != "" { // The cleanup would reach only one part.
+		return errors.New(split)
+	}
+
 	for alarm := range v.ActiveAlarms {
 		switch member := v.LabelOf(alarm.Member); {
 		case !f.Alarm:

@@ -182,7 +182,7 @@ func (ws *watchers) dial(endpoint string) (*grpc.ClientConn, error) {
 		return nil, err
 	}
 	creds := insecure.NewCredentials()
-	if c := ws.driver.observer.source.Dialer().TLSConfig(endpoint); c != nil {
+	if c := ws.driver.observer.looker.Observer.Dialer().TLSConfig(endpoint); c != nil {
 		creds = credentials.NewTLS(c)
 	}
 

@@ -138,6 +138,9 @@ type Failure struct {
 	Login MissingLogin
 }
 
+// Unanswered reports whether the request, or the login that it needed, was still waiting when we gave up.
+func (f Failure) Unanswered() bool { return f.Reason == ReasonTimeout || f.Login == LoginUnanswered }
+
 // MissingLogin is the reason why an RPC was sent without an auth token even though a password is
 // configured.
 type MissingLogin int

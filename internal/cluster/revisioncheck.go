@@ -88,6 +88,19 @@ func (m RevisionMark) Check(o Observation, v *Verdict) RevisionCheck {
 	return c
 }
 
+// CheckAtOnce is like Check, but for a caller without earlier rounds. It asks for confirmation passes whenever the
+// members' revisions differ, although a write between their reads is the usual reason.
+func CheckAtOnce(o Observation, v *Verdict) RevisionCheck {
+	c := RevisionMark{}.Check(o, v)
+	for id := range c.suspicion {
+		c.suspicion[id] = suspicionThreshold
+	}
+
+	differs := func(r Reading) bool { return r.Revision != c.readings[0].Revision }
+	c.needsConfirmation = c.hasSuspect() || slices.ContainsFunc(c.readings, differs)
+	return c
+}
+
 // Reading returns the revision in the answer, if it comes from a confirmed member of the given
 // cluster. A denied read has no response header, so the revision is taken from Status instead. That
 // revision is linearizable only if Status was requested after the read returned.

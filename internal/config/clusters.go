@@ -17,6 +17,7 @@ func (d *document) cluster(path string) Cluster {
 		return c // the YAML value is not a mapping; that error is already recorded
 	}
 
+	_, c.DiscoveryChosen = d.settings[path+".discover_members"]
 	c.DiscoverMembers = d.boolOrDefault(path+".discover_members", !c.Auth.Enabled())
 	c.Endpoints = d.parseURLs(path+".endpoints", func(e string) (string, error) { return parseSingleEndpoint(e, c.TLS.Enabled) })
 	c.MetricsURLs = d.parseURLs(path+".metrics_urls", metricsURL)

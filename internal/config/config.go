@@ -35,6 +35,8 @@ type Cluster struct {
 	// DiscoverMembers enables monitoring of members that appear in etcd's member list but are not reached
 	// through any configured endpoint.
 	DiscoverMembers bool
+	// DiscoveryChosen is true if the user has set DiscoverMembers, which then holds whatever the credentials are.
+	DiscoveryChosen bool
 	// MetricsURLs are the canonical URLs at which members serve their own metrics, if they do not use the
 	// client port. Each URL is matched to its member by the metrics that it returns.
 	MetricsURLs []string
@@ -51,6 +53,14 @@ type Cluster struct {
 	Site platform.Site
 
 	aliases map[string]string // advertised URLs by local URL; see WithAlias
+}
+
+// WithAuth returns the settings with another login. As in a configuration file, a password or a token turns discovery
+// off unless the user has chosen it, because the member list could then direct the secret to any address.
+func (c Cluster) WithAuth(a Auth) Cluster {
+	c.Auth = a
+	c.DiscoverMembers = c.DiscoverMembers && (c.DiscoveryChosen || !a.Enabled())
+	return c
 }
 
 // SiteOf returns the cluster's Site. If no platform is configured, the platform is inferred from the

@@ -92,7 +92,7 @@ logging: {level: debug, format: json, output: stdout}
 	want := []Cluster{
 		{
 			Name: "a", Endpoints: []string{"https://h1:2379", "https://h2:2379"}, MetricsURLs: []string{"http://h1:2381", "http://h2:2381"},
-			Labels: map[string]string{"env": "prod"}, DialTimeout: time.Second, DiscoverMembers: true, QuotaBytes: 8 << 30,
+			Labels: map[string]string{"env": "prod"}, DialTimeout: time.Second, DiscoverMembers: true, DiscoveryChosen: true, QuotaBytes: 8 << 30,
 			TLS:  TLS{Enabled: true, ServerName: "etcd.example.com", InsecureSkipVerify: true},
 			Auth: Auth{Username: "u", Password: "hunter2"}, Thresholds: own,
 		},

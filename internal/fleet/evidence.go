@@ -13,7 +13,7 @@ func (v *View) Evidence(now time.Time) *check.Evidence {
 	e := &check.Evidence{
 		Now: now, Verdict: v.Verdict, BlindSpots: v.BlindSpots, Thresholds: v.Thresholds,
 		Configured: v.Configured, Endpoints: v.Endpoints, PeerPorts: v.PeerPorts, NewConnections: v.NewConnections,
-		Digests: v.currentDigests(), Quotas: v.Quotas, Growth: v.Growth,
+		Digests: v.currentDigests(), Quotas: v.Quotas, Growth: v.Growth, Defragmenting: v.Defragmenting,
 		Disks: v.Disks, FewSyncs: v.FewSyncs, Reads: linearizableReadLatencies(v), LastReads: v.lastReads,
 		Stalls: recentStalls(v.Stalls), Mark: v.Mark,
 		Clients: map[cluster.ID][]cluster.Rate{}, SlowWatchers: map[cluster.ID]float64{},

@@ -3,6 +3,7 @@ package fleet
 import (
 	"context"
 	"log/slog"
+	"maps"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -243,7 +244,7 @@ func (m *monitor) view(v cluster.Verdict) View {
 	}
 	view.Disks, view.Usage = m.readings.since(cutoff)
 	view.FewSyncs, view.Stalls = m.readings.fewSyncs(cutoff), m.stalls.all()
-	view.anyGrowth = sum.AnyGrowth
+	view.anyGrowth, view.Defragmenting = sum.AnyGrowth, m.defragmenting(cutoff)
 	view.KeysLost = m.keyCounts.lost(now, now.Sub(cutoff))
 	if !v.Start.IsZero() {
 		view.SnapshotAge = now.Sub(v.Start)
@@ -291,6 +292,14 @@ func (m *monitor) view(v cluster.Verdict) View {
 	}
 	m.findings.setSince(view.Health.Findings, now, schedule.MetricsInterval)
 	return view
+}
+
+// defragmenting returns the members whose metrics since the given time show a defragmentation. Unlike digests, it
+// includes a member without a label, as when it is the only endpoint and has been blocked from the start.
+func (m *monitor) defragmenting(since time.Time) []cluster.ID {
+	digests := m.metrics.Digests()
+	maps.DeleteFunc(digests, func(_ cluster.ID, d cluster.Digest) bool { return !d.At.After(since) })
+	return cluster.Defragmenting(digests)
 }
 
 // digests returns each member's latest metrics and fetch error. Metrics fetched before the given

@@ -36,6 +36,8 @@ type View struct {
 	Latency []Latency
 	// Digests holds the members' metrics. It is nil if they are not being fetched.
 	Digests []Digest
+	// Defragmenting lists the members whose metrics show a defragmentation. One may be missing from the verdict.
+	Defragmenting []cluster.ID
 	// Kubernetes is true if Kubernetes uses the cluster. It is unknown if member metrics are
 	// disabled.
 	Kubernetes cluster.Opt[bool]

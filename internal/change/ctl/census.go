@@ -15,6 +15,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/census"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 	"github.com/etcd-monitor/etcd-monitor/internal/pushgateway"
@@ -80,7 +81,7 @@ func (c *censusCommand) run(ctx context.Context, stdout, stderr io.Writer) error
 		return cli.UsageError(errors.New("--push needs a Pushgateway: set benchmark.pushgateway.url in the configuration"))
 	}
 
-	result, err := c.count(ctx, stderr)
+	result, taken, err := c.count(ctx, stderr)
 	if err != nil {
 		return err
 	}
@@ -98,11 +99,12 @@ func (c *censusCommand) run(ctx context.Context, stdout, stderr io.Writer) error
 	if c.push {
 		err = errors.Join(err, c.target.pushCensus(ctx, gateway, result))
 	}
-	return err
+	return cmp.Or(err, doubtError("the census was taken", taken))
 }
 
-// count takes a census of the backup file, or of the cluster if no file was given.
-func (c *censusCommand) count(ctx context.Context, stderr io.Writer) (result *census.Census, err error) {
+// count takes a census of the backup file, or of the cluster if no file was given. It then also returns the record of
+// the snapshot that it has taken.
+func (c *censusCommand) count(ctx context.Context, stderr io.Writer) (result *census.Census, taken backup.Record, err error) {
 	if c.file == "" {
 		return c.countCluster(ctx, stderr)
 	}
@@ -114,39 +116,43 @@ func (c *censusCommand) count(ctx context.Context, stderr io.Writer) (result *ce
 		result.Cluster, result.ClusterID, result.TakenAt = r.Cluster, r.ClusterID, r.TakenAt
 		return err
 	})
-	return result, err
+	return result, taken, err
 }
 
 // countCluster saves a temporary snapshot of the cluster and takes a census of it.
-func (c *censusCommand) countCluster(ctx context.Context, stderr io.Writer) (*census.Census, error) {
-	cluster, facts, err := c.target.open(ctx)
+func (c *censusCommand) countCluster(ctx context.Context, stderr io.Writer) (_ *census.Census, none backup.Record, _ error) {
+	opened, facts, err := c.target.open(ctx)
 	if err != nil {
-		return nil, err
+		return nil, none, err
 	}
-	cluster.Close()
+	opened.Close()
+
+	if split := cluster.DescribeSplit(&facts.Verdict); split != "" {
+		return nil, none, fmt.Errorf("%s, so a census would describe only one: save a backup of the one that you mean, "+
+			"and pass that file", split)
+	}
 	if err := facts.CheckSnapshotSpace(); err != nil {
-		return nil, fmt.Errorf("no snapshot was taken, because the database could reach its quota while one is being taken: %w. Use an existing backup instead: "+
+		return nil, none, fmt.Errorf("no snapshot was taken, because the database could reach its quota while one is being taken: %w. Use an existing backup instead: "+
 			"etcd-monitor ctl census FILE. If you have no backup, estimate the prefix sizes with this read-only command: "+
-			"`%s repair nospace --dry-run`", err, c.target.connection(cluster.Settings()).Ctl())
+			"`%s repair nospace --dry-run`", err, c.target.connection(opened.Settings()).Ctl())
 	}
 
 	directory, done, err := backup.TempDir(cmp.Or(c.workDir, os.TempDir()), "etcd-monitor-census")
 	if err != nil {
-		return nil, fmt.Errorf("create a directory for a temporary snapshot (see --work-dir): %w", err)
+		return nil, none, fmt.Errorf("create a directory for a temporary snapshot (see --work-dir): %w", err)
 	}
 	defer done()
 
-	file := filepath.Join(directory, "db")
-	r, err := snapshot.Save(ctx, c.snapshotOptions(cluster.Settings(), true, stderr), file)
+	saved, err := snapshot.Save(ctx, c.snapshotOptions(opened.Settings(), true, stderr), filepath.Join(directory, "db"))
 	if err != nil {
-		return nil, snapshotError("take a snapshot", err)
+		return nil, none, snapshotError("take a snapshot", err)
 	}
 
-	result, err := census.Count(file)
+	result, err := census.Count(saved.File)
 	if err == nil {
-		result.Cluster, result.ClusterID, result.TakenAt = r.Cluster, r.ClusterID, r.TakenAt
+		result.Cluster, result.ClusterID, result.TakenAt = saved.Cluster, saved.ClusterID, saved.TakenAt
 	}
-	return result, err
+	return result, saved.Record, err
 }
 
 // censusJob is the job label of the pushed census metrics. The job name in the configuration applies only to

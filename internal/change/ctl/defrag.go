@@ -30,6 +30,7 @@ func addDefrag(cmd *kingpin.CmdClause, t *target) cli.Action {
 		config.ParseHours).PlaceHolder("HOURS").IsSetByUser(&given.hours)
 	cli.SetFlag(cmd, &own.Pause, "pause", "", "Pause between members. (maintenance.defragment.pause)", cli.Duration(0)).PlaceHolder("10s").IsSetByUser(&given.pause)
 	addAllowOutageFlag(cmd, &d.Outage)
+	addIgnoreDiskSpaceFlag(cmd, &d.IgnoreDiskSpace)
 
 	return func(ctx context.Context, stdout, stderr io.Writer) error {
 		file, err := t.config(ctx)
@@ -58,6 +59,11 @@ func addAllowOutageFlag(cmd *kingpin.CmdClause, to *bool) {
 	cmd.Flag("allow-outage", "Accept an outage for all clients. "+
 		"An outage is unavoidable in clusters with one or two voting members, "+
 		"or if members have failed while the NOSPACE alarm is active.").BoolVar(to)
+}
+
+func addIgnoreDiskSpaceFlag(cmd *kingpin.CmdClause, to *bool) {
+	cmd.Flag("ignore-disk-space", "Defragment the member on this host even if --local finds that the copy of its data does not fit on its disk. "+
+		"A full disk stops the member.").BoolVar(to)
 }
 
 // parseFraction parses a fraction between 0 and 1.

@@ -26,6 +26,7 @@ func addRepairNoSpace(cmd *kingpin.CmdClause, t *target) cli.Action {
 		"Even a few large revisions may fill the quota.").Default("0").Int64Var(&r.Keep)
 	addAllowOutageFlag(cmd, &r.Outage)
 	addIgnoreWatchersFlag(cmd, &r.IgnoreWatchers)
+	addIgnoreDiskSpaceFlag(cmd, &r.IgnoreDiskSpace)
 	return func(ctx context.Context, stdout, stderr io.Writer) error {
 		if r.Keep < 0 {
 			return cli.UsageError(errors.New("--keep-revisions must not be negative"))

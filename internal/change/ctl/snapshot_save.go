@@ -23,12 +23,13 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup/objectstore"
 )
 
-// ExitUntested is the exit code if a backup was saved, but could not be tested.
+// ExitUntested is the exit code if a backup was saved, but could not be tested or is in doubt.
 const ExitUntested = 3
 
 const snapshotSaveHelp = "Save a backup and verify it with a test restore. " +
 	"The file appears, or replaces an existing one, only after the backup is complete, its hash is correct and a restore to a temporary directory has succeeded. " +
-	"The result is recorded in FILE.json. Exit codes: 0 saved and verified, 1 failed, 3 saved, but there was not enough space to verify it, or --no-proof kept a damaged copy."
+	"The result is recorded in FILE.json. Exit codes: 0 saved and verified, 1 failed, " +
+	"3 saved, but no member's data could be trusted, there was not enough space to verify it, or --no-proof kept a damaged copy."
 
 type snapshotSave struct {
 	*backupFlags
@@ -91,7 +92,7 @@ func (s *snapshotSave) run(ctx context.Context, stdout, stderr io.Writer) error 
 		if err != nil {
 			return snapshotError("snapshot save", err)
 		}
-		return printRecord(stderr, s.target.output, "standard output", r)
+		return cmp.Or(printRecord(stderr, s.target.output, "standard output", r), doubtError("the backup was saved", r))
 	}
 
 	if s.file == "" {
@@ -121,10 +122,18 @@ func (s *snapshotSave) run(ctx context.Context, stdout, stderr io.Writer) error 
 	if r.Damage != "" {
 		return cli.ExitError(ExitUntested, errors.New("the backup was saved, but cannot be restored: "+r.Damage))
 	}
-	if r.ProvenAt.IsZero() && !s.skipTest {
+	if r.ProvenAt.IsZero() && !s.skipTest && r.Doubt == "" {
 		return cli.ExitError(ExitUntested, errors.New("the backup was saved, but could not be verified"))
 	}
-	return nil
+	return doubtError("the backup was saved", r)
+}
+
+// doubtError returns the error of a command that is done, if its snapshot came from a member that is in doubt.
+func doubtError(done string, r backup.Record) error {
+	if r.Doubt == "" {
+		return nil
+	}
+	return cli.ExitError(ExitUntested, fmt.Errorf("%s, but the data of %s may be wrong or outdated: %s", done, r.Endpoint, r.Doubt))
 }
 
 // noEffectRules returns the rules for flags that have no effect given the destination of c's backup.
@@ -148,15 +157,16 @@ func (s *snapshotSave) save(ctx context.Context, o snapshot.Options, stdout io.W
 		return backup.Record{}, cli.UsageError(errors.New("--keep requires FILE to be a directory"))
 	}
 
-	var r backup.Record
+	var saved snapshot.Saved
 	if config.IsObjectAddress(s.file) {
-		r, err = snapshot.Upload(ctx, o, backend, name)
+		saved, err = snapshot.Upload(ctx, o, backend, name)
 	} else {
 		if err := backup.CheckMounted(filepath.Dir(s.file)); err != nil {
 			o.Notice("warning: " + err.Error() + ": the backup goes to the disk underneath, and mounting the volume will hide it")
 		}
-		r, err = snapshot.Save(ctx, o, s.file)
+		saved, err = snapshot.Save(ctx, o, s.file)
 	}
+	r := saved.Record
 	if err != nil {
 		if s.leaveRoom && s.newDirectory != "" {
 			_ = os.Remove(s.newDirectory) // This fails, as it should, if another run has put a file there.
@@ -164,7 +174,7 @@ func (s *snapshotSave) save(ctx context.Context, o snapshot.Options, stdout io.W
 		return r, snapshotError("snapshot save", err)
 	}
 
-	err = printRecord(stdout, s.target.output, s.file, r)
+	err = printRecord(stdout, s.target.output, saved.File, r)
 	if err != nil || s.keep == 0 {
 		return r, err
 	}

@@ -263,9 +263,11 @@ func (t *target) withFlags(ctx context.Context, c config.Cluster) (_ config.Clus
 		c.DialTimeout = t.dialTimeout
 	}
 	if t.user != "" || t.token != "" {
-		if c.Auth, err = t.auth(ctx); err != nil {
+		auth, err := t.auth(ctx)
+		if err != nil {
 			return c, err
 		}
+		c = c.WithAuth(auth)
 	}
 
 	switch {

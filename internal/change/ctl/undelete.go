@@ -215,7 +215,11 @@ func (u *undeleteCommand) snapshot(ctx context.Context, stderr io.Writer) (d *un
 
 	file := filepath.Join(directory, "db")
 	err = u.cluster.GuardSnapshot(ctx, &u.facts, func(ctx context.Context) error {
-		_, err := snapshot.Save(ctx, u.snapshotOptions(u.cluster.Settings(), true, stderr), file)
+		o := u.snapshotOptions(u.cluster.Settings(), true, stderr)
+		saved, err := snapshot.Save(ctx, o, file)
+		if doubt := doubtError("the cluster is searched", saved.Record); err == nil && doubt != nil {
+			o.Notice(doubt.Error())
+		}
 		return err
 	})
 	if err != nil {

@@ -44,6 +44,8 @@ type clusterClient interface {
 	// attempts returns the stored history of remedy runs, oldest first. saveAttempts overwrites that history.
 	attempts(context.Context) ([]Attempt, error)
 	saveAttempts(context.Context, []Attempt) error
+	// updateSizes makes the members commit, without which their size in use does not change; see [maxSizeUpdates].
+	updateSizes(context.Context) error
 	// startClients starts simulated clients that measure read latency until they are stopped.
 	startClients(Facts) *simulatedClients
 

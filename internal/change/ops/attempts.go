@@ -72,7 +72,7 @@ func (j *Jobs) Record(ctx context.Context, settings config.Cluster) (r Record, e
 	}
 	defer c.Close()
 
-	c.lastFacts = Facts{Verdict: c.observer.Observe(ctx).Verdict} // c is not shared, so no locking is needed.
+	c.lastFacts = Facts{Verdict: c.looker.Observer.Observe(ctx).Verdict} // c is not shared, so no locking is needed.
 	r, err = readRecord(ctx, c.attempts, c.Holders)
 	if errors.Is(err, rpctypes.ErrPermissionDenied) {
 		err = errNeedsRoot

@@ -19,8 +19,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/local"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/look"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/membermetrics"
-	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
@@ -51,9 +52,8 @@ type Options struct {
 
 // Cluster is a cluster that operations can change. It is safe for concurrent use.
 type Cluster struct {
-	opts     Options
-	observer *observe.Observer
-	metrics  *membermetrics.Reader
+	opts   Options
+	looker *look.Looker
 
 	mu           sync.Mutex // guards the fields below
 	conns        map[string]*etcd.Conn
@@ -69,16 +69,11 @@ func Open(o Options) (*Cluster, error) {
 	if o.Timeouts == (Timeouts{}) {
 		o.Timeouts = DefaultTimeouts
 	}
-	observer, err := observe.New(observe.Options{Cluster: o.Cluster, Logger: o.Logger})
+	looker, err := look.Open(o.Cluster, o.Logger)
 	if err != nil {
 		return nil, err
 	}
-	return &Cluster{
-		opts: o, observer: observer, conns: map[string]*etcd.Conn{}, names: map[cluster.ID]string{},
-		metrics: membermetrics.New(membermetrics.Options{
-			Cluster: o.Cluster.Name, DialTimeout: o.Cluster.DialTimeout, Network: o.Cluster.Network,
-		}),
-	}, nil
+	return &Cluster{opts: o, looker: looker, conns: map[string]*etcd.Conn{}, names: map[cluster.ID]string{}}, nil
 }
 
 // Settings returns the configuration that the cluster was opened with.
@@ -93,49 +88,48 @@ func (c *Cluster) Close() {
 	for _, conn := range conns {
 		conn.Close()
 	}
-	c.metrics.Close()
-	c.observer.Close()
+	c.looker.Close()
 }
 
 // Observe queries all members of the cluster. If the cluster is down, its member list is late or a started
 // member has not been reached, it keeps trying for up to discoveryTimeout, because some members can be found
 // only through the member list.
 func (c *Cluster) Observe(ctx context.Context) (Facts, error) {
-	end := time.Now().Add(discoveryTimeout)
-	for {
-		f, err := c.observe(ctx)
-		unseen := slices.ContainsFunc(f.Members, func(m cluster.Member) bool { return m.Listed && m.Started && (m.Unreached || !m.Up.OK) })
-		if err != nil {
-			return f, err
+	seen, err := c.looker.Until(ctx, func(l *look.Look) time.Duration {
+		v := &l.Verdict
+		unseen := slices.ContainsFunc(v.Members, func(m cluster.Member) bool {
+			return m.Listed && m.Started && (m.Unreached || !m.Up.OK) && !slices.Contains(l.Defragmenting, m.ID)
+		})
+		if !v.Up || unseen || memberListTimedOut(v) {
+			return discoveryTimeout
 		}
-
-		complete := f.Up && !unseen && !f.memberListTimedOut()
-		if complete || time.Now().After(end) {
-			return c.confirmRevisions(ctx, f)
-		}
-		if !background.Sleep(ctx, pollInterval) {
-			return f, nil
-		}
+		return 0
+	})
+	if err != nil {
+		return Facts{}, err
 	}
+	return c.factsOf(ctx, seen.Verdict), nil
 }
 
 // observe implements clusterClient.
 func (c *Cluster) observe(ctx context.Context) (Facts, error) {
-	round := c.observer.Observe(ctx)
+	round := c.looker.Observer.Observe(ctx)
 	if err := ctx.Err(); err != nil {
 		return Facts{}, err
 	}
+	return c.factsOf(ctx, round.Verdict), nil
+}
 
-	c.metrics.FollowMembers(c.opts.Cluster, c.observer)
-	c.metrics.Refresh(ctx, membermetrics.Want{MaxAge: maxMetricsAge})
-	f := Facts{
-		Verdict: round.Verdict, Now: time.Now(), Digests: c.metrics.Digests(),
-		Quotas: c.metrics.Quotas(round.Verdict.Members, c.opts.Cluster.QuotaBytes),
+// factsOf completes a verdict with everything else that operations need to know.
+func (c *Cluster) factsOf(ctx context.Context, v cluster.Verdict) Facts {
+	f := Facts{Verdict: v, Digests: c.looker.Digests(ctx, membermetrics.Want{MaxAge: maxMetricsAge})}
+	f.Now, f.Quotas = time.Now(), c.looker.Metrics.Quotas(v.Members, c.opts.Cluster.QuotaBytes)
+	if f.Local = c.opts.Local; f.Local != nil {
+		f.LocalFree = local.FreeSpace(f.Local)
 	}
-	f.Local = c.opts.Local
-	f.Findings = c.observer.Mark().At(f.Now).Findings
+	f.Findings = c.looker.Observer.Mark().At(f.Now).Findings
 	f.Connection, f.Printed, f.TrustedMember, f.Endpoints = c.opts.Cluster, c.opts.Printed, c.opts.TrustedMember, map[cluster.ID]string{}
-	for _, e := range c.observer.Members() {
+	for _, e := range c.looker.Observer.Members() {
 		f.Endpoints[e.Member] = cmp.Or(f.Endpoints[e.Member], e.URL)
 	}
 
@@ -150,13 +144,12 @@ func (c *Cluster) observe(ctx context.Context) (Facts, error) {
 	}
 	f.Kubernetes, f.KubernetesUnknown = cluster.IsTrue(usedByKubernetes), !usedByKubernetes.OK
 	f.AddedNames = c.addedNames(ctx, &f)
-	return f, nil
+	return f
 }
 
 // freshDigests implements clusterClient.
 func (c *Cluster) freshDigests(ctx context.Context, id cluster.ID) map[cluster.ID]cluster.Digest {
-	c.metrics.Refresh(ctx, membermetrics.Want{Awaited: []cluster.ID{id}})
-	return c.metrics.Digests()
+	return c.looker.Digests(ctx, membermetrics.Want{Awaited: []cluster.ID{id}})
 }
 
 // Plan plans an operation for the current state of the cluster. If the plan should list the largest key
@@ -189,7 +182,7 @@ func (c *Cluster) Run(ctx context.Context, o Operation, p Plan, onProgress func(
 
 // conn returns a cached or new connection to the member.
 func (c *Cluster) conn(id cluster.ID) (*etcd.Conn, error) {
-	for _, e := range c.observer.Members() {
+	for _, e := range c.looker.Observer.Members() {
 		if e.Member != id {
 			continue
 		}
@@ -198,7 +191,7 @@ func (c *Cluster) conn(id cluster.ID) (*etcd.Conn, error) {
 		if conn := c.conns[e.URL]; conn != nil {
 			return conn, nil
 		}
-		conn, err := c.observer.Dialer().Dial(e.Address)
+		conn, err := c.looker.Observer.Dialer().Dial(e.Address)
 		if err == nil {
 			c.conns[e.URL] = conn
 		}

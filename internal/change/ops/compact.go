@@ -115,14 +115,15 @@ func (f *Facts) compactedByKubernetes() bool {
 }
 
 // checkWatchers returns an error if a compaction could make lagging watchers lose events, unless the operator
-// has accepted that risk.
+// has accepted that risk. Unread metrics must not keep a cluster from accepting writes again, and while it accepts
+// none, watchers have nothing to fall behind on.
 func (f *Facts) checkWatchers(accepted bool) error {
 	if accepted {
 		return nil
 	}
 	for _, m := range f.healthyVoters() {
 		slow, known := f.Digests[m.ID].Value(cluster.DigestSlowWatchers).Get()
-		if !known {
+		if !known && !f.NoSpace() {
 			return fmt.Errorf("cannot read the metrics of %s, so it is unknown whether its watchers are lagging behind", m.Label)
 		}
 		if slow > 0 {

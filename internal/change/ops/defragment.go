@@ -37,6 +37,8 @@ type Defragment struct {
 	// Outage allows the operation even if it blocks all clients. An outage is unavoidable with one or two
 	// voting members, or if members have failed while the NOSPACE alarm is active.
 	Outage bool
+	// IgnoreDiskSpace allows the operation even if a member's copy of its data does not seem to fit on its disk.
+	IgnoreDiskSpace bool
 }
 
 // Name implements Operation.
@@ -54,9 +56,6 @@ func (d Defragment) Plan(f Facts) Plan {
 	needsOutage := d.addSteps(&p, &f)
 	if needsOutage {
 		p.advise("Choose a quiet time, and accept the outage with --allow-outage (over HTTP: allow_outage).")
-	}
-	if caution := check.DefragmentationCaution(f.Members); caution != "" && len(p.Steps) > 0 {
-		p.advise(caution)
 	}
 	if len(p.Steps) == 0 && len(p.Refusals) == 0 {
 		f.refuseUnmeasured(&p)
@@ -92,9 +91,11 @@ func (d Defragment) addSteps(p *Plan, f *Facts) (needsOutage bool) {
 		p.refuse(err)
 		return false
 	}
-	if busy := f.defragmentingMember(); busy != "" {
-		p.refuse(errors.New(busy + " is already being defragmented"))
-		p.advise("Wait until it responds again, then repeat this command.")
+	if busy := f.Defragmentation(); busy != "" {
+		if len(p.Refusals) == 0 {
+			p.refuse(errors.New(busy))
+			p.advise("Wait until it responds again, then repeat this command.")
+		}
 		return false
 	}
 
@@ -109,7 +110,12 @@ func (d Defragment) addSteps(p *Plan, f *Facts) (needsOutage bool) {
 			return f.checkCanSpare(m.ID, true) == nil
 		}
 		d.addMemberSteps(p, f, m)
-		f.adviseOnRoomForCopy(p, m)
+		d.planRoomForCopy(p, f, m)
+	}
+
+	defragments := slices.ContainsFunc(p.Steps, func(s Step) bool { return s.Action == Defrag })
+	if caution := check.DefragmentationCaution(f.Members); caution != "" && defragments {
+		p.advise(caution)
 	}
 
 	long := func(s Step) bool { return s.Standstill != nil && *s.Standstill >= livenessRiskSeconds }
@@ -151,21 +157,33 @@ func (d Defragment) addMemberSteps(p *Plan, f *Facts, m *cluster.Member) {
 	gain := db.gain()
 	standstill, basis := f.estimateDowntime(m.ID, db)
 
-	if m.ID == f.Leader.Leader && f.voterCount() > 1 && standstill >= leaderTransferSeconds {
-		if transferee := f.bestTransferee(m.ID); transferee != nil {
-			s := p.addStep(MoveLeader, m, fmt.Sprintf("%s transfers leadership to %s, so that leases can be renewed", m.Label, transferee.Label))
-			s.hours, s.minGain = d.Hours, d.MinGain
-		}
+	if why := f.reasonToHandOver(m.ID, standstill); why != "" {
+		s := p.addStep(MoveLeader, m, fmt.Sprintf("%s transfers leadership to %s, %s", m.Label, f.bestTransferee(m.ID).Label, why))
+		s.hours, s.minGain = d.Hours, d.MinGain
 	}
 
 	s := p.addStep(Defrag, m, fmt.Sprintf("%s frees at least %s of %s, and does not respond for about %s (%s)",
 		m.Label, display.Bytes(float64(gain)), display.Bytes(float64(db.size)), display.Seconds(standstill), basis))
 	s.Gain, s.Standstill, s.riskAccepted = &gain, &standstill, d.Outage
-	s.hours, s.minGain = d.Hours, d.MinGain
+	s.hours, s.minGain, s.ignoreDiskSpace = d.Hours, d.MinGain, d.IgnoreDiskSpace
 
 	if cluster.IsTrue(f.SendingSnapshot(m.ID)) {
 		p.advise(m.Label + " is sending a snapshot. Its defragmentation waits briefly for that to end, and otherwise does not start.")
 	}
+}
+
+// reasonToHandOver returns why a member must give up the leadership before it stands still for an expected number of
+// seconds, or "" if it need not or cannot. A snapshot that we cannot see would prolong that without limit.
+func (f *Facts) reasonToHandOver(id cluster.ID, standstill float64) string {
+	switch {
+	case id != f.Leader.Leader || f.bestTransferee(id) == nil:
+		return ""
+	case standstill >= leaderTransferSeconds:
+		return "so that leases can be renewed"
+	case !f.SendingSnapshot(id).OK:
+		return "because its metrics do not rule out a backup, which would block it"
+	}
+	return ""
 }
 
 const unknownQuota = "its quota is unknown"

@@ -2,11 +2,13 @@ package ops
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
@@ -14,27 +16,69 @@ import (
 // (defragdb in server/storage/backend), and each commit leaves a few pages unused.
 const copyOverhead = 1.2
 
-// adviseOnRoomForCopy warns if a member is on this host and its disk may be too small for the copy. It does not
-// refuse, because the size in use is only an upper bound after a compaction.
-func (f *Facts) adviseOnRoomForCopy(p *Plan, m *cluster.Member) {
+// lackOfRoom returns an error if a member is on this host, and the copy that its defragmentation writes does not fit
+// on its disk. A full disk stops the member.
+func (f *Facts) lackOfRoom(m *cluster.Member) error {
 	if f.Local == nil || f.Local.Name() != cluster.FindMember(f.List, m.ID).Name {
-		return
+		return nil
 	}
 
 	db, _ := databaseSizesOf(m) // Members with unknown sizes have already been skipped.
 	need := float64(db.used) * copyOverhead
-	disk, known := f.Local.Data.Disk.Get()
-	if !known || float64(disk.Free) >= need {
-		return
+	free, known := f.LocalFree.Get()
+	if !known || float64(free) >= need {
+		return nil
 	}
 
-	p.advise(fmt.Sprintf("Warning: the copy that %s writes may not fit on its disk: it needs up to %s, and %s has only %s free. "+
-		"A full disk stops the member, so enlarge the disk or free space on it first.",
-		m.Label, display.Bytes(need), disk.MountPoint, display.Bytes(float64(disk.Free))))
+	text := fmt.Sprintf("the copy that %s writes does not fit on its disk: it needs up to %s, and %s has only %s free. "+
+		"A full disk stops the member, so enlarge the disk or free space on it, or overrule this with --ignore-disk-space",
+		m.Label, display.Bytes(need), f.Local.Data.OnHost, display.Bytes(float64(free)))
 	if bytes := f.Local.Data.PartialCopies; bytes > 0 {
-		p.advise(fmt.Sprintf("A failed defragmentation has left a partial copy of %s. Delete it with `%s`.",
-			display.Bytes(float64(bytes)), host.DeletePartialCopies(f.Local.Data.OnHost)))
+		text += fmt.Sprintf(". A failed defragmentation has left a partial copy of %s: delete it with `%s`",
+			display.Bytes(float64(bytes)), host.DeletePartialCopies(f.Local.Data.OnHost))
 	}
+	return errors.New(text)
+}
+
+// planRoomForCopy refuses the plan if a member's copy does not fit. While the cluster rejects writes, the size in use
+// may include what a compaction has freed or is about to free, so only the step can decide.
+func (d Defragment) planRoomForCopy(p *Plan, f *Facts, m *cluster.Member) {
+	switch err := f.lackOfRoom(m); {
+	case err == nil, d.IgnoreDiskSpace:
+	case f.NoSpace():
+		p.advise("The space is measured again before the step, which does not start if this still holds: " + err.Error() + ".")
+	default:
+		p.refuse(err)
+	}
+}
+
+// checkRoomForCopy returns an error if the step would defragment a member whose copy does not fit. The error is
+// final once the size in use is known to be current.
+func (r *runner) checkRoomForCopy(ctx context.Context, f *Facts, s *Step) error {
+	if s.Action != Defrag || s.ignoreDiskSpace {
+		return nil
+	}
+
+	err := f.lackOfRoom(f.Member(s.member))
+	switch {
+	case err == nil:
+		return nil
+	case s.sizeUpdates == maxSizeUpdates:
+		return finalError{err}
+	}
+	s.sizeUpdates++
+	return errors.Join(err, r.client.updateSizes(ctx))
+}
+
+// updateSizes implements clusterClient. It adds and removes a role, because etcd accepts that during an alarm. The role
+// is a tombstone of no lock, so the next operation would remove it after a crash.
+func (c *Cluster) updateSizes(ctx context.Context) error {
+	return c.retryFor(context.WithoutCancel(ctx), lockTimeout, func(ctx context.Context, conn *etcd.Conn) error {
+		if err := addRole(tombstone(lockKey, "no lock"))(ctx, conn); err != nil {
+			return err
+		}
+		return sweepTombstones(ctx, conn, lockKey)
+	})
 }
 
 // defragment defragments the step's member. If the disk is full, the error says so explicitly, because a full

@@ -1,9 +1,7 @@
 package ops
 
 import (
-	"context"
 	"errors"
-	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
@@ -12,31 +10,9 @@ import (
 // compaction at the highest revision has no effect on the other members, which treat it as a future revision
 // and keep their history.
 
-// maxRevisionRechecks is the maximum number of extra observations used to detect diverged revisions. A single
-// observation cannot distinguish divergence from lag.
-const maxRevisionRechecks = 3
-
-// confirmRevisions observes again while the revisions of the voters differ for an unknown reason.
-func (c *Cluster) confirmRevisions(ctx context.Context, f Facts) (_ Facts, err error) {
-	for range maxRevisionRechecks {
-		if err != nil || f.describeDivergence() != "" || f.lowestRevision() == f.Revision() {
-			break
-		}
-		f, err = c.observe(ctx)
-	}
-	return f, err
-}
-
-// describeDivergence describes the members whose revisions show that their data differs. The text has no final full
-// stop, and is empty if no such member was found.
+// describeDivergence names the members whose data differs, or returns "".
 func (f *Facts) describeDivergence() string {
-	var found []string
-	for _, finding := range f.Findings {
-		if m := f.Member(finding.Member); finding.Member != 0 && m != nil && m.Listed {
-			found = append(found, finding.Describe(m.Label))
-		}
-	}
-	return strings.Join(found, ". ")
+	return cluster.DescribeDivergence(&f.Verdict, f.Findings)
 }
 
 // checkSameRevisions returns an error if the members' revisions have diverged. The error includes the command

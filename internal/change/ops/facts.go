@@ -48,6 +48,8 @@ type Facts struct {
 	// Local is the member on this host, or nil if it was not looked up. Advice is adapted to the way this
 	// member is configured.
 	Local *host.Member
+	// LocalFree is the number of bytes that Local may still write to its disk.
+	LocalFree cluster.Opt[int64]
 	// Printed is how printed commands reach this cluster. The zero value leaves that to their environment.
 	Printed config.Connection
 }
@@ -144,8 +146,8 @@ func (f *Facts) checkStateAllows(o Operation) error {
 var errNoLeader = errors.New("the leader is unknown: repeat the command when the election is over")
 
 // memberListTimedOut reports whether a cluster with a quorum was too slow to list its members.
-func (f *Facts) memberListTimedOut() bool {
-	return cluster.IsTrue(f.HasQuorum) && slices.ContainsFunc(f.BlindSpots, func(b cluster.BlindSpot) bool {
+func memberListTimedOut(v *cluster.Verdict) bool {
+	return cluster.IsTrue(v.HasQuorum) && slices.ContainsFunc(v.BlindSpots, func(b cluster.BlindSpot) bool {
 		return b.Subject == cluster.SubjectMembers && b.Reason == cluster.ReasonTimeout
 	})
 }
@@ -153,17 +155,19 @@ func (f *Facts) memberListTimedOut() bool {
 // checkOperable returns an error if nothing at all may be changed in this cluster.
 func (f *Facts) checkOperable() error {
 	switch {
+	case !cluster.IsTrue(f.HasQuorum) && f.Defragmentation() != "":
+		return errors.New(f.Defragmentation() + ": wait until it responds again, then repeat this command")
 	case !f.Up:
 		return f.refusedFor(check.Unreachable, f.PrependFailures("no member is responding"))
 	case cluster.IsTrue(f.SplitBrain.ClusterID):
-		return f.refusedFor(check.ClusterIDMismatch, "the endpoints belong to different clusters: specify the endpoints of one cluster only")
+		return f.refusedFor(check.ClusterIDMismatch, cluster.DescribeSplit(&f.Verdict)+": specify the endpoints of one cluster only")
 	case cluster.IsTrue(f.SplitBrain.Leaders):
-		return f.refusedFor(check.SplitBrain, "the cluster has split into parts with different leaders")
+		return f.refusedFor(check.SplitBrain, cluster.DescribeSplit(&f.Verdict))
 	case cluster.IsFalse(f.HasQuorum):
 		return f.refusedFor(check.QuorumLost, "the cluster has lost its quorum")
 	case !f.HasQuorum.OK:
 		return f.refusedFor(check.QuorumUnknown, f.PrependFailures(fmt.Sprintf("it is unknown whether the cluster has a quorum (%s)", f.QuorumUnknown)))
-	case f.memberListTimedOut():
+	case memberListTimedOut(&f.Verdict):
 		return errors.New("cannot confirm the member list: the request for it timed out")
 	case !f.Voters.OK || !f.QuorumSize.OK || !cluster.IsFalse(f.MembershipStale):
 		return errors.New("cannot confirm the member list: specify the endpoint of a voting member and a user with permission to list members")
@@ -184,7 +188,7 @@ func (f *Facts) quorumSize() int { return f.QuorumSize.Or(0) }
 // Every operation is then refused.
 func (f *Facts) CannotConnect() bool {
 	rejected := f.QuorumUnknown == cluster.UnknownAuth || f.QuorumUnknown == cluster.UnknownTLS
-	return !f.Up || !f.HasQuorum.OK && rejected
+	return f.Defragmentation() == "" && (!f.Up || !f.HasQuorum.OK && rejected)
 }
 
 // PrependFailures returns the connection and login failures, followed by the given message about their
@@ -193,16 +197,10 @@ func (f *Facts) PrependFailures(consequence string) string {
 	return strings.Join(append(cluster.DescribeFailures(&f.Verdict), consequence), "; ")
 }
 
-// defragmentingMember returns the label of the member whose metrics show a defragmentation in progress, or ""
-// if there is none. If a member's metrics cannot be read, its defragmentation is noticed only because the
-// member serves no reads.
-func (f *Facts) defragmentingMember() string {
-	for id, d := range f.Digests {
-		if n, known := d.Value(cluster.DigestDefragInflight).Get(); known && n > 0 {
-			return f.LabelOf(id)
-		}
-	}
-	return ""
+// Defragmentation says which member is being defragmented, or returns "" if the metrics show none. A member whose
+// metrics cannot be read only looks unresponsive.
+func (f *Facts) Defragmentation() string {
+	return cluster.DescribeDefragmentation(&f.Verdict, cluster.Defragmenting(f.Digests))
 }
 
 // checkCanSpare returns an error if the cluster cannot tolerate the given member being temporarily
@@ -210,8 +208,9 @@ func (f *Facts) defragmentingMember() string {
 // operator accepts the downtime. If members have failed, an outage is acceptable only to clear the NOSPACE
 // alarm.
 func (f *Facts) checkCanSpare(id cluster.ID, outage bool) error {
-	if defragmentingMember := f.defragmentingMember(); defragmentingMember != "" && defragmentingMember != f.LabelOf(id) {
-		return fmt.Errorf("%s is being defragmented", defragmentingMember)
+	others := slices.DeleteFunc(cluster.Defragmenting(f.Digests), func(busy cluster.ID) bool { return busy == id })
+	if len(others) > 0 {
+		return errors.New(cluster.DescribeDefragmentation(&f.Verdict, others))
 	}
 	if len(f.healthyVoters(id)) >= f.quorumSize() || outage && f.NoSpace() && len(f.healthyVoters()) >= f.quorumSize() {
 		return nil

@@ -18,6 +18,8 @@ type RepairNoSpace struct {
 	Keep           int64 // revisions to keep; 0 is best, as a few large ones may be what fills the quota
 	Outage         bool  // allows blocking all clients; see Defragment
 	IgnoreWatchers bool  // allows lagging watchers to lose events; see CompactHistory
+
+	IgnoreDiskSpace bool // see Defragment
 }
 
 // Name implements Operation.
@@ -34,12 +36,10 @@ func (r RepairNoSpace) Plan(f Facts) Plan {
 	}
 
 	// Try the alternatives with the fewest extra flags first.
-	alternatives := []RepairNoSpace{
-		{Keep: r.Keep, Outage: true, IgnoreWatchers: r.IgnoreWatchers},
-		{Keep: r.Keep, Outage: r.Outage, IgnoreWatchers: true},
-		{Keep: r.Keep, Outage: true, IgnoreWatchers: true},
-	}
-	for _, more := range alternatives {
+	outage, watchers, both := r, r, r
+	outage.Outage, watchers.IgnoreWatchers = true, true
+	both.Outage, both.IgnoreWatchers = true, true
+	for _, more := range []RepairNoSpace{outage, watchers, both} {
 		if len(more.plan(&f).Refusals) == 0 {
 			p.advise("To proceed anyway, run " + f.quotedCommand(more.arguments(&f)) + ". Over HTTP, the flags are allow_outage and ignore_watchers.")
 			break
@@ -88,7 +88,7 @@ func (r RepairNoSpace) planFreeingSpace(p *Plan, f *Facts) {
 		p.refuse(f.checkWatchers(r.IgnoreWatchers))
 		p.advise("The compaction makes earlier deletions final. If you may need deleted keys again, first save a backup with " + f.quotedCommand(space.SaveBackup) + ".")
 	}
-	Defragment{Outage: r.Outage}.addSteps(p, f)
+	Defragment{Outage: r.Outage, IgnoreDiskSpace: r.IgnoreDiskSpace}.addSteps(p, f)
 }
 
 // arguments returns the arguments with which ctl repeats this repair.
@@ -102,6 +102,9 @@ func (r RepairNoSpace) arguments(f *Facts) string {
 	}
 	if r.IgnoreWatchers {
 		words += " --ignore-watchers"
+	}
+	if r.IgnoreDiskSpace {
+		words += " --ignore-disk-space"
 	}
 	return words + space.QuotaFlag(f.Quotas)
 }

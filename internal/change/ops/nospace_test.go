@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"math"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
 
 // sized gives members a file and data of that many MiB. Their quota is 400.
@@ -128,27 +130,74 @@ func TestDefragmentErrorExplainsFullDisk(t *testing.T) {
 	}
 }
 
-func TestPlanWarnsIfTheLocalCopyMayNotFit(t *testing.T) {
-	for name, c := range map[string]struct {
-		member       string
-		free, copies int64
-		want         string
-	}{
-		"too little":         {member: "m2", free: 210 << 20, want: "the copy that m2 writes may not fit"},
-		"after a failure":    {member: "m2", copies: 1 << 20, want: "find /data/member/snap/ -name 'db.tmp.*'"},
-		"enough":             {member: "m2", free: 250 << 20},
-		"of another cluster": {member: "other"},
-	} {
-		f := healthy(3)
+// onThisHost makes a member the local one, with that much space on its disk.
+func onThisHost(member string, freeMiB, partialCopies int64) change {
+	return func(f *Facts) {
+		f.LocalFree = cluster.Known(freeMiB << 20)
 		f.Local = &host.Member{
-			Settings: host.NewSettings([]host.Word{{Text: "--name=" + c.member}}, nil),
-			Data:     host.Data{Path: host.Path{OnHost: "/data"}, Disk: cluster.Known(host.Disk{Free: c.free}), PartialCopies: c.copies},
+			Settings: host.NewSettings([]host.Word{{Text: "--name=" + member}}, nil),
+			Data:     host.Data{Path: host.Path{OnHost: "/data"}, PartialCopies: partialCopies},
 		}
+	}
+}
 
-		p := Defragment{}.Plan(f)
-		advice := strings.Join(p.Advice, "\n")
-		if len(p.Refusals) > 0 || !strings.Contains(advice, c.want) || strings.Contains(advice, "may not fit") != (c.want != "") {
-			t.Errorf("%s: %s, with the advice %q", name, in(p), advice)
+func TestPlanIsRefusedIfTheLocalCopyDoesNotFit(t *testing.T) {
+	for name, c := range map[string]struct {
+		do      Operation
+		facts   Facts
+		refusal string
+	}{
+		"too little":          {do: Defragment{}, facts: healthy(3, onThisHost("m2", 210, 0)), refusal: "overrule this with --ignore-disk-space"},
+		"after a failure":     {do: Defragment{}, facts: healthy(3, onThisHost("m2", 0, 1<<20)), refusal: "find /data/member/snap/ -name 'db.tmp.*'"},
+		"overruled":           {do: Defragment{IgnoreDiskSpace: true}, facts: healthy(3, onThisHost("m2", 210, 0))},
+		"enough":              {do: Defragment{}, facts: healthy(3, onThisHost("m2", 250, 0))},
+		"another member":      {do: Defragment{Members: []string{"m3"}}, facts: healthy(3, onThisHost("m2", 0, 0))},
+		"of another cluster":  {do: Defragment{}, facts: healthy(3, onThisHost("other", 0, 0))},
+		"before a compaction": {do: RepairNoSpace{}, facts: healthy(3, full, onThisHost("m2", 0, 0))},
+	} {
+		p := c.do.Plan(c.facts)
+		if refusals := strings.Join(p.Refusals, "; "); !strings.Contains(refusals, c.refusal) || p.Allowed() != (c.refusal == "") {
+			t.Errorf("%s: %s", name, in(p))
+		}
+	}
+}
+
+func (s *scripted) updateSizes(context.Context) error { return s.act("update sizes") }
+
+// TestRoomForTheCopyIsMeasuredAtTheStep: a member reports what a compaction has freed only after a few commits.
+func TestRoomForTheCopyIsMeasuredAtTheStep(t *testing.T) {
+	for inUseMiB, fits := range map[int64]bool{10: true, 100: false} {
+		simulated.Run(t, func(t *testing.T) {
+			s := &scripted{facts: healthy(3, full, onThisHost("m2", 50, 0))}
+			s.before = func(string) error {
+				if len(s.did) == 2 {
+					s.facts.Member(2).Status.DBInUse = cluster.Known(inUseMiB << 20)
+				}
+				return nil
+			}
+
+			o := Defragment{Members: []string{"m2"}}
+			r := runner{client: s, timeouts: DefaultTimeouts}
+			result, err := r.run(t.Context(), o, o.Plan(s.facts))
+			if slices.Contains(s.did, "defragment 2") != fits || (err == nil) != fits || result.Took > 5 {
+				t.Errorf("with %d MiB in use: calls %q in %v s, and %v", inUseMiB, s.did, result.Took, err)
+			}
+		})
+	}
+}
+
+func TestRepairNoSpaceNeedsNoMetrics(t *testing.T) {
+	p := RepairNoSpace{}.Plan(healthy(3, full, small, func(f *Facts) { clear(f.Digests) }))
+	if !p.Allowed() {
+		t.Error(in(p))
+	}
+}
+
+func TestEveryDefragmentationCautionsAgainstAnUnsafeRelease(t *testing.T) {
+	unsafe := func(f *Facts) { f.Member(2).Status.Version = "3.5.4" }
+	for _, o := range []Operation{Defragment{}, RepairNoSpace{}} {
+		if advice := strings.Join(o.Plan(healthy(3, full, unsafe)).Advice, "\n"); !strings.Contains(advice, "m2 runs etcd 3.5.4") {
+			t.Errorf("%s advises %q", o.Name(), advice)
 		}
 	}
 }

@@ -79,6 +79,9 @@ type Step struct {
 	stablePolls  int             // for Compact: consecutive polls in which no more space became free
 	warning      string          // a non-fatal problem, reported as StepResult.Warning
 	creation     keyCreation     // for CreateKeys: the remaining keys and the transaction limits
+
+	ignoreDiskSpace bool // for Defrag: the operator has overruled the check of the disk
+	sizeUpdates     int  // for Defrag: how often we have made the members update their size in use
 }
 
 // LeftOut is a member that an operation does not change.

@@ -120,7 +120,7 @@ func TestOperationsPlanExpectedStepsOrRefuse(t *testing.T) {
 		{"one of five is down", Defragment{}, healthy(5, down(3)), "defragment m2, defragment m4, defragment m5, move_leader m1, defragment m1"},
 		{"two of five are down", Defragment{}, healthy(5, down(3), down(4)), "refused: the cluster would lose its quorum without m2"},
 		{"learners are left out", Defragment{}, healthy(4, learner(4)), "defragment m2, defragment m3, move_leader m1, defragment m1"},
-		{"another defragmentation is running", Defragment{}, healthy(3, defragmenting(2)), "refused: m2 is already being defragmented"},
+		{"another defragmentation is running", Defragment{}, healthy(3, defragmenting(2)), "refused: member m2 is being defragmented"},
 		{"wrong data", Defragment{}, healthy(3, corrupt), "refused: the CORRUPT alarm is active"},
 		{"no quorum", Defragment{}, healthy(3, func(f *Facts) { f.HasQuorum = cluster.Known(false) }), "refused: the cluster has lost its quorum"},
 		{"a single member", Defragment{}, healthy(1), "refused: with only 1 voting member, all clients have to wait while m1 is being defragmented"},

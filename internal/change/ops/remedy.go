@@ -56,13 +56,13 @@ func (r *Remedy) runAndRecord(ctx context.Context, c clusterClient, steps func()
 	return err
 }
 
-// maxSizeUpdates limits the writes that a remedy makes, one a second, so that the members report the effect of its
-// compaction. Two are usually enough, but a follower on a slow disk finishes later.
+// maxSizeUpdates limits the writes that we make so that the members report the effect of a compaction. etcd updates
+// the size in use only when it commits, and the pages that a compaction has freed show up a few commits later (begin
+// in its storage/backend/backend.go). Two are usually enough, but a follower on a slow disk finishes later.
 const maxSizeUpdates = 15
 
-// awaitEffect returns an error if the problem still exists after the steps. etcd updates the size in use only when
-// it commits, and the pages that a compaction has freed show up a few commits later (begin in its
-// storage/backend/backend.go). No client may be writing, so the remedy stores its unchanged history again.
+// awaitEffect returns an error if the problem still exists after the steps. No client may be writing after a
+// compaction, so the remedy stores its unchanged history again, once a second.
 func (r *Remedy) awaitEffect(ctx context.Context, c clusterClient, past []Attempt) error {
 	_, compacted := r.Operation.(CompactHistory)
 	for updates := 0; ; updates++ {

@@ -19,7 +19,7 @@ func TestRevisionFindingDoesNotBlockReplace(t *testing.T) {
 		t.Helper()
 		etcdtest.Eventually(t, time.Minute, "the findings", func() bool {
 			f, err := ours.Observe(ctx)
-			mark := ours.observer.Mark()
+			mark := ours.looker.Observer.Mark()
 			return err == nil && len(f.MemberProblems()) == 0 && len(mark.Read) == 3 && len(mark.Findings) == n
 		})
 	}

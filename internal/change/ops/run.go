@@ -349,6 +349,9 @@ func (r *runner) awaitAllowed(ctx context.Context, handler stepHandler, s *Step)
 		if err := r.lock.checkHeld(ctx); err != nil {
 			return err
 		}
+		if err := r.checkRoomForCopy(ctx, f, s); err != nil {
+			return err
+		}
 		if err := r.checkNoSnapshot(ctx, f, s); err != nil {
 			return err
 		}
@@ -372,15 +375,15 @@ func (r *runner) doRounds(ctx context.Context, handler stepHandler, f *Facts, s 
 	}
 }
 
-// do performs the step's action. Before a slow defragmentation of the leader, it transfers leadership even if
-// the plan did not include a transfer. This happens if the member became the leader after planning, or if the
-// other members took longer than expected.
+// do performs the step's action. Before a defragmentation that may hold the leader for long, it transfers leadership
+// even if the plan did not include a transfer. This happens if the member became the leader after planning, if the
+// other members took longer than expected, or if its metrics can no longer be read.
 func (r *runner) do(ctx context.Context, handler stepHandler, f *Facts, s *Step) error {
 	if s.Action != Defrag {
 		return handler.do(ctx, r.client, f, s)
 	}
 
-	if f.Leader.Leader == s.member && f.voterCount() > 1 && f.bestTransferee(s.member) != nil && r.expectedDowntime(s) >= leaderTransferSeconds {
+	if f.reasonToHandOver(s.member, r.expectedDowntime(s)) != "" {
 		move := Step{Action: MoveLeader, Member: s.Member, member: s.member}
 		if err := transferLeadership(ctx, r.client, f, &move); err != nil {
 			return fmt.Errorf("transfer leadership: %w", err)

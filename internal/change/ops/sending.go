@@ -25,7 +25,7 @@ func (f *Facts) SendingSnapshot(id cluster.ID) cluster.Opt[bool] {
 }
 
 // checkNoSnapshot returns an error if the step would defragment a member that is sending a snapshot. If that is
-// unknown, only a remedy stops, because nobody is watching it.
+// unknown, a leader hands over first, and only a remedy stops, because nobody is watching it.
 func (r *runner) checkNoSnapshot(ctx context.Context, f *Facts, s *Step) error {
 	if s.Action != Defrag {
 		return nil

@@ -107,6 +107,28 @@ func TestNoDefragmentationStartsDuringSnapshot(t *testing.T) {
 	}
 }
 
+// TestLeaderHandsOverUnlessSnapshotIsRuledOut covers a database that is too small to need a transfer otherwise.
+func TestLeaderHandsOverUnlessSnapshotIsRuledOut(t *testing.T) {
+	unread := func(f *Facts) { delete(f.Digests, 1) }
+	for name, c := range map[string]struct {
+		planned, found Facts
+		did            string
+	}{
+		"metrics":                {planned: healthy(3, small), found: healthy(3, small), did: "defragment 1"},
+		"no metrics":             {planned: healthy(3, small, unread), found: healthy(3, small, unread), did: "lead 2, defragment 1"},
+		"no metrics any more":    {planned: healthy(3, small), found: healthy(3, small, unread), did: "lead 2, defragment 1"},
+		"one of two voters":      {planned: healthy(2, small, unread), found: healthy(2, small, unread), did: "lead 2, defragment 1"},
+		"nobody to hand over to": {planned: healthy(1, small, unread), found: healthy(1, small, unread), did: "defragment 1"},
+	} {
+		o, s := Defragment{Members: []string{"m1"}, Outage: true}, &scripted{facts: c.found}
+		r := runner{client: s}
+		_, err := r.run(t.Context(), o, o.Plan(c.planned))
+		if did := strings.Join(s.did, ", "); did != c.did || err != nil {
+			t.Errorf("%s: calls %q, want %q (%v)", name, did, c.did, err)
+		}
+	}
+}
+
 // TestBackupDuringLeadershipTransferDelaysDefragmentation covers the transfer that the plan did not foresee.
 func TestBackupDuringLeadershipTransferDelaysDefragmentation(t *testing.T) {
 	s := &scripted{facts: healthy(3)}

@@ -98,7 +98,7 @@ func (c *Cluster) WatchWrites(ctx context.Context, f *Facts, o WatchOptions) (Wa
 // has more work. If no voter is healthy, any responding voter will do, because users inspect the writes
 // precisely when the cluster is overloaded.
 func (f *Facts) memberToWatch() (cluster.ID, error) {
-	if !f.Up || cluster.IsTrue(f.SplitBrain.ClusterID) || cluster.IsFalse(f.HasQuorum) {
+	if !f.Up || cluster.DescribeSplit(&f.Verdict) != "" || cluster.IsFalse(f.HasQuorum) {
 		return 0, f.checkOperable()
 	}
 

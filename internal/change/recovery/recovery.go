@@ -175,6 +175,8 @@ func (p *planner) checkCluster() {
 		p.refuse("the cluster has a quorum: a recovery is not needed and would destroy data")
 	case cluster.IsTrue(f.SplitBrain.ClusterID):
 		p.refuse("the endpoints belong to different clusters: specify the endpoints of one cluster only")
+	case f.Defragmentation() != "":
+		p.refuse(f.Defragmentation() + ", so it still has its data: wait until it responds again, then check whether the cluster has a quorum")
 	case f.QuorumUnknown == cluster.UnknownTLS:
 		p.refuse(f.PrependFailures("TLS connections to the members are failing, so the cluster may still have a quorum: correct the certificates first"))
 	}

@@ -48,7 +48,7 @@ func safetyBlockers(c *Case, f *ops.Facts, a action, plan ops.Plan) []blocker {
 	list = append(list, recentElection(c)...)
 	block(upgradeInProgress(c.View.Verdict.Members))
 	block(snapshotInProgress(f))
-	if why := defragInProgress(f); !slices.Contains(plan.Refusals, why) {
+	if why := f.Defragmentation(); !slices.Contains(plan.Refusals, why) {
 		block(why)
 	}
 	if membersHaveDiverged(c, f) {
@@ -128,16 +128,6 @@ func snapshotInProgress(f *ops.Facts) string {
 			return "a backup is being taken from " + m.Label + ", or it is sending a snapshot to another member"
 		case !known && m.Status != nil: // Another guard covers members that are not responding.
 			return "the metrics of " + m.Label + " cannot be read, so it is unknown whether a backup is being taken from it"
-		}
-	}
-	return ""
-}
-
-// defragInProgress returns a blocking reason if a member is being defragmented, and "" otherwise.
-func defragInProgress(f *ops.Facts) string {
-	for i := range f.Members {
-		if m := &f.Members[i]; f.Digests[m.ID].Value(cluster.DigestDefragInflight).Or(0) > 0 {
-			return m.Label + " is already being defragmented"
 		}
 	}
 	return ""

@@ -102,6 +102,19 @@ func (c *candidate) diskOf(path string) (_ cluster.Opt[host.Disk], readOnly bool
 	return cluster.Known(disk), readOnly, findMissingMount(path, above, disk.MountPoint)
 }
 
+// FreeSpace measures again how many bytes a member may write to the disk of its data directory.
+func FreeSpace(m *host.Member) cluster.Opt[int64] {
+	if !m.Data.Disk.OK {
+		return cluster.Opt[int64]{}
+	}
+
+	disk, _, err := spaceAt(m.Data.OnHost, m.User.Or(host.User{}).ID == 0)
+	if err != nil {
+		disk = m.Data.Disk.Or(disk) // The first measurement is better than none.
+	}
+	return cluster.Known(disk.Free)
+}
+
 // dataDirPermissions returns the permissions that etcd needs in its data directory. etcd writes only to the last WAL file.
 func dataDirPermissions(dir, walDir string, logs []string) (all []requiredAccess) {
 	for _, below := range []string{dir, dir + "/member", dir + "/member/snap", walDir} {

@@ -2,6 +2,7 @@ package membermetrics
 
 import (
 	"crypto/tls"
+	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -24,7 +25,7 @@ type Target struct {
 }
 
 // Targets returns the configured metrics URLs of the cluster or, if there are none, the
-// client URL of each member that has answered. The dialer provides the TLS configuration.
+// given client URLs. The dialer provides the TLS configuration.
 func Targets(c config.Cluster, from []observe.MemberEndpoint, dialer *etcd.Dialer) []Target {
 	targets := lists.Map(c.MetricsURLs, func(u string) Target { return Target{URL: u, TLS: dialer.TLSConfig(u)} })
 	if len(targets) > 0 {
@@ -36,9 +37,20 @@ func Targets(c config.Cluster, from []observe.MemberEndpoint, dialer *etcd.Diale
 	return targets
 }
 
-// FollowMembers updates the targets with the members that an observer of the cluster has found.
+// FollowMembers updates the targets with the members that an observer of the cluster has found. These include
+// a member that has been blocked from the start, because it may still serve its metrics.
 func (r *Reader) FollowMembers(c config.Cluster, o *observe.Observer) {
 	r.following.Lock()
 	defer r.following.Unlock()
-	r.Follow(Targets(c, o.Members(), o.Dialer()), o.MemberIDs())
+
+	endpoints := o.Members()
+	for _, blocked := range o.Blocked() {
+		isFollowed := func(e observe.MemberEndpoint) bool {
+			return e.URL == blocked.URL || e.Member == blocked.Member && e.Member != 0
+		}
+		if !slices.ContainsFunc(endpoints, isFollowed) {
+			endpoints = append(endpoints, blocked)
+		}
+	}
+	r.Follow(Targets(c, endpoints, o.Dialer()), o.MemberIDs())
 }

@@ -33,6 +33,7 @@ type endpoint struct {
 	behind       cluster.Destination
 	routeChecked time.Time // when checkRoute last opened new connections
 	unidentified bool      // no member was identified in the last round
+	blocked      bool      // the last Status, or the login before it, was not answered in time
 	learner      bool
 	search       searchState // progress in reaching expectedMember at this address
 	// quotaMissing is set if the member's Status does not include its quota.

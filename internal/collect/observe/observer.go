@@ -294,6 +294,37 @@ func (o *Observer) Members() []MemberEndpoint {
 	return out
 }
 
+// Blocked returns the endpoints that accept connections, but did not return a Status in time. A member that is being
+// defragmented looks like this, and only its metrics tell. Member is 0 if it is unknown who is there.
+func (o *Observer) Blocked() []MemberEndpoint {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+
+	var out []MemberEndpoint
+	for _, e := range o.endpoints {
+		e.mu.Lock()
+		blocked, behind := e.blocked, e.behind
+		e.mu.Unlock()
+
+		if blocked && behind.Kind != cluster.SeveralMembers && e.Connected() {
+			member := cmp.Or(behind.Member.Member, e.expectedMember, cluster.Advertiser(o.peers, e.URL))
+			out = append(out, MemberEndpoint{Address: e.Address, Conn: e.Conn, Member: member})
+		}
+	}
+	return out
+}
+
+// ConnOf returns the connection on which an answer arrived, or nil if it is no longer in use. Behind a load balancer,
+// another connection may lead to another member.
+func (o *Observer) ConnOf(a cluster.Answer) *etcd.Conn {
+	for _, e := range o.currentEndpoints() {
+		if e.URL == a.Endpoint && e.expectedMember == a.Wanted {
+			return e.Conn
+		}
+	}
+	return nil
+}
+
 // MemberIDs returns the IDs in the last confirmed member list, or nil if there has been none.
 func (o *Observer) MemberIDs() []cluster.ID {
 	o.mu.Lock()

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -38,27 +39,41 @@ func (o *Observer) Resume(stored cluster.RevisionMark) {
 // deadline, because one hanging member could use up the deadline of every round.
 func (r *round) checkRevisions(result *Round) []cluster.RevisionFinding {
 	check := r.mark.Check(result.Observation, &result.Verdict)
+	return r.observer.settleRevisions(&check, result.Verdict.MainCluster, lists.Map(r.queries, func(q *query) *endpoint { return q.endpoint }))
+}
+
+// CompareRevisions settles at once whether the members of a finished round have diverged, which otherwise takes
+// several rounds. It sends requests only if their revisions differed. Mark has the result.
+func (o *Observer) CompareRevisions(r Round) {
+	if check := cluster.CheckAtOnce(r.Observation, &r.Verdict); check.NeedsPass(false) {
+		o.settleRevisions(&check, r.Verdict.MainCluster, o.currentEndpoints())
+	}
+}
+
+// settleRevisions reads the members' revisions again for as long as the check needs it. It then updates the
+// high-water mark, and returns the new findings.
+func (o *Observer) settleRevisions(check *cluster.RevisionCheck, clusterID cluster.ID, endpoints []*endpoint) []cluster.RevisionFinding {
 	if check.NeedsPass(false) {
-		r.confirmRevisions(&check, result.Verdict.MainCluster)
+		o.confirmRevisions(check, clusterID, endpoints)
 	}
 
-	r.observer.mu.Lock()
-	defer r.observer.mu.Unlock()
-	mark, newFindings := r.observer.mark.Next(&check, time.Now())
-	r.observer.mark = mark
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	mark, newFindings := o.mark.Next(check, time.Now())
+	o.mark = mark
 	return newFindings
 }
 
 // confirmRevisions re-reads the members' revisions until check.NeedsPass returns false.
-func (r *round) confirmRevisions(check *cluster.RevisionCheck, clusterID cluster.ID) {
+func (o *Observer) confirmRevisions(check *cluster.RevisionCheck, clusterID cluster.ID, endpoints []*endpoint) {
 	began := time.Now()
-	ctx, cancel := context.WithTimeout(r.observer.ctx, revisionCheckTimeout)
+	ctx, cancel := context.WithTimeout(o.ctx, revisionCheckTimeout)
 	defer cancel()
 
 	members := &revisionReader{cluster: clusterID, endpoints: map[cluster.ID]*endpoint{}}
 	for id, url := range check.Endpoints {
-		if i := slices.IndexFunc(r.queries, func(q *query) bool { return q.endpoint.URL == url }); i >= 0 {
-			members.endpoints[id] = r.queries[i].endpoint
+		if e, found := lists.Find(endpoints, func(e *endpoint) bool { return e.URL == url }); found {
+			members.endpoints[id] = e
 		}
 	}
 

@@ -138,9 +138,9 @@ func (r *round) firstPass(ctx context.Context) {
 		r.fetchMemberListWithFallback(ctx, source)
 	}
 
-	// Without a quorum, the reads use up the diagnose command's whole deadline. So if the reads are slow,
-	// start querying the other members in the list before the reads finish.
-	if r.observer.opts.judgesUnreached() {
+	// Without a quorum, the reads use up most of the deadline, and a command has no later round. So if the reads
+	// are slow, start querying the other members in the list before the reads finish.
+	if r.observer.opts.judgesUnreached() || r.prevMembers == nil {
 		done := make(chan struct{})
 		timer := time.AfterFunc(roundGrace, func() {
 			defer close(done)
@@ -171,6 +171,22 @@ func (r *round) result() Round {
 // and queries listed members that have no endpoint yet.
 func (r *round) followUp(ctx context.Context) {
 	m := r.membership()
+	if asked := r.askAgain(ctx, m); asked {
+		m = r.membership()
+	}
+	if balanced := r.detectBalancers(ctx, m); balanced {
+		m = r.membership()
+	}
+
+	// Newly discovered members may report a different leader, or be the first ones with a quorum.
+	if discovered := r.queryDiscovered(ctx, m); discovered {
+		r.askAgain(ctx, r.membership())
+	}
+}
+
+// askAgain repeats the Status calls that may be stale, and asks for a better member list. It reports whether it
+// has sent any request.
+func (r *round) askAgain(ctx context.Context, m cluster.Membership) bool {
 	staleStatus, listSources := r.staleStatus(), r.betterMemberListSources(m)
 	var wg sync.WaitGroup
 	for _, q := range staleStatus {
@@ -180,22 +196,7 @@ func (r *round) followUp(ctx context.Context) {
 		wg.Go(func() { r.fetchMemberList(ctx, q) })
 	}
 	wg.Wait()
-	if len(staleStatus)+len(listSources) > 0 {
-		m = r.membership()
-	}
-
-	if balanced := r.detectBalancers(ctx, m); balanced {
-		m = r.membership()
-	}
-	if discovered := r.queryDiscovered(ctx, m); !discovered {
-		return
-	}
-	// The newly discovered members may report a different leader, so check for stale Status responses
-	// again.
-	for _, q := range r.staleStatus() {
-		wg.Go(func() { r.refreshStatus(ctx, q) })
-	}
-	wg.Wait()
+	return len(staleStatus)+len(listSources) > 0
 }
 
 // queryDiscovered queries the listed members that have no endpoint yet, and reports whether there

@@ -56,13 +56,15 @@ func (o *Observer) recordAnswer(e *endpoint, a cluster.Answer, at time.Time) {
 		s.Company = cluster.OnSameConnection
 	}
 	o.sight(e, s)
-	if f := a.StatusFailure; f != nil && f.Reason == cluster.ReasonWrongMember {
+	f := a.StatusFailure
+	if f != nil && f.Reason == cluster.ReasonWrongMember {
 		o.forget(e) // Probes would measure the wrong member.
 	}
 
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.unidentified = s.Member.Member == 0
+	e.blocked = f != nil && f.Unanswered()
 	if a.Status != nil {
 		e.learner, e.quotaMissing = a.Status.IsLearner, !a.Status.Quota.OK
 	}

@@ -60,7 +60,7 @@ var alertKinds = []alertKind{
 	{kind: "wal_fsync_slow", sameFault: []ID{WALFsyncSlow}, directCauses: overloadCauses, perMember: true},
 	{kind: "certificate_expiring", sameFault: []ID{CertificateExpired, CertificateExpiring}, perDetail: true},
 
-	{kind: "member_down", sameFault: []ID{MemberDown, MemberUnknown}, perMember: true},
+	{kind: "member_down", sameFault: []ID{MemberDown, MemberUnknown, DefragRunning}, perMember: true},
 	{kind: "connections_failing", sameFault: []ID{ConnectionsFailing}, perMember: true},
 	{kind: "endpoint_down", sameFault: []ID{EndpointNotMember}},
 	{kind: "member_unstarted", sameFault: []ID{MemberUnstarted}},

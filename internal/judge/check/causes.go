@@ -77,7 +77,7 @@ var causes = subject{name: Causes, checks: []Check{
 	},
 	{
 		ID: Maintenance, Meaning: "A defragmentation, compaction, hash or backup is delaying a member.", Needs: inMetricsOrLog, Traits: Cause,
-		Runbook: "EtcdDefragRunning", Explains: stallEffects,
+		Runbook: "EtcdDefragRunning", Explains: slices.Concat(stallEffects, []ID{DefragRunning}),
 		Steps: func(s *Situation, _ Finding) []display.Step {
 			return singleStep("Find the job that requests this maintenance and move it to a quiet hour. "+
 				"Compact more often, so that each run is short. Defragment less often, and one member at a time, as in this plan:",

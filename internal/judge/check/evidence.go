@@ -27,6 +27,8 @@ type Evidence struct {
 	Digests map[cluster.ID]cluster.Digest // the members' own metrics, if they are recent
 	Quotas  map[cluster.ID]cluster.Quota
 	Growth  map[cluster.ID]cluster.Growth
+	// Defragmenting lists the members whose recent metrics show a defragmentation, whether or not they respond.
+	Defragmenting []cluster.ID
 
 	Disks    map[cluster.ID]cluster.Disk
 	FewSyncs map[cluster.ID]cluster.Syncs   // recent syncs that are too few for the percentiles in Disks

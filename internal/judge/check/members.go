@@ -15,6 +15,7 @@ const Members Subject = "Members"
 const (
 	MemberUnstarted    ID = "member_unstarted"
 	MemberDown         ID = "member_down"
+	DefragRunning      ID = "defrag_running"
 	PartitionSuspected ID = "partition_suspected"
 	MemberUnknown      ID = "member_unknown"
 	MemberUnconfirmed  ID = "member_unconfirmed"
@@ -28,7 +29,7 @@ var (
 	voterOnlyEffects = slices.Concat(missingVoterEffects, []ID{QuorumUnknown, ToleranceUnknown, ClientsLockedOut})
 )
 
-var members = subject{name: Members, detectors: []func(*detectorRun){eachMember(findMemberState), eachMember(findLearner)}, checks: []Check{
+var members = subject{name: Members, detectors: []func(*detectorRun){findDefragmentations, eachMember(findMemberState), eachMember(findLearner)}, checks: []Check{
 	{
 		ID: MemberUnstarted, Meaning: "A member was added but has never joined.", Needs: []Source{ClientAPI},
 		Traits: DecidesHealth | Outage | Connection | StableText | AboutJoining, Alert: "EtcdMemberUnstarted",
@@ -38,6 +39,12 @@ var members = subject{name: Members, detectors: []func(*detectorRun){eachMember(
 		ID: MemberDown, Meaning: "A member that should be reachable, or that a peer has lost too, is not responding.", Needs: []Source{ClientAPI},
 		Traits: DecidesHealth | Outage | Connection | StableText, Alert: "EtcdMemberDown",
 		Explains: slices.Concat(missingVoterEffects, []ID{CauseUnknown, PeerDown}), Steps: investigateMemberDown,
+	},
+	{
+		ID: DefragRunning, Meaning: "A member is not responding, because it is being defragmented.", Needs: []Source{MemberMetrics},
+		Traits: DecidesHealth | StableText, Alert: "EtcdDefragRunning",
+		Explains: slices.Concat(missingVoterEffects, []ID{Unreachable, QuorumUnknown, ToleranceUnknown, CauseUnknown}),
+		Steps:    fixedStep("Wait until it responds again. Do not restart it, and do not defragment another member."),
 	},
 	{
 		ID: PartitionSuspected, Meaning: "A member is responding but is not part of the quorum.", Needs: []Source{ClientAPI},
@@ -68,9 +75,40 @@ var members = subject{name: Members, detectors: []func(*detectorRun){eachMember(
 	ruleOnlyCheck("file_descriptors_near_limit", "EtcdFileDescriptorsNearLimit", "A member is running out of file descriptors."),
 }}
 
+// blockedByDefragmentation reports whether a defragmentation is why a member returns no status. The metrics may be
+// older than the verdict, so they explain only a request that was not answered in time.
+func (e *Evidence) blockedByDefragmentation(id cluster.ID) bool {
+	failed := e.Verdict.Failed
+	if m := e.Verdict.Member(id); m != nil {
+		if m.Status != nil {
+			return false
+		}
+		failed = e.failedEndpointsOf(m)
+	}
+
+	unanswered := func(f cluster.EndpointFailure) bool { return f.Failure.Unanswered() }
+	return slices.Contains(e.Defragmenting, id) && slices.ContainsFunc(failed, unanswered)
+}
+
+// findDefragmentations also finds a member that is not in the verdict, because it is the only endpoint.
+func findDefragmentations(s *detectorRun) {
+	for _, id := range s.Defragmenting {
+		if !s.blockedByDefragmentation(id) {
+			continue
+		}
+
+		f := s.add(DefragRunning, cluster.Warning, "", "Member %s is being defragmented, and does not respond until that has ended.", s.Verdict.LabelOf(id))
+		f.alertTexts = []string{"A defragmentation is running."}
+		if m := s.Verdict.Member(id); m != nil {
+			f.Member, f.learner = m.Label, m.Learner
+		}
+	}
+}
+
 func findMemberState(s *detectorRun, m *cluster.Member) {
 	hasQuorum, before := cluster.IsTrue(s.Verdict.HasQuorum), len(s.found)
 	switch {
+	case s.blockedByDefragmentation(m.ID):
 	case !m.Started && s.peerPortOpen(m):
 		f := s.add(MemberUnstarted, cluster.Warning, m.Label,
 			"Member %s was added but has not finished joining. Its peer port accepts connections.", m.Label)

@@ -87,7 +87,6 @@ var speed = subject{name: Speed, detectors: []func(*detectorRun){eachMember(find
 	ruleOnlyCheck("proposals_pending", "EtcdProposalsPending", "Writes are queuing up."),
 	ruleOnlyCheck("proposals_failing", "EtcdProposalsFailing", "Writes through a member are failing."),
 	ruleOnlyCheck("cpu_high", "EtcdCPUHigh", "A member is using nearly all the CPU cores available to it."),
-	ruleOnlyCheck("defrag_running", "EtcdDefragRunning", "A member is being defragmented."),
 	ruleOnlyCheck("apiserver_requests_slow", "EtcdAPIServerRequestsSlow", "The API server is waiting a long time for etcd."),
 }}
 

@@ -21,6 +21,7 @@ type Record struct {
 	Cluster   string    `json:"cluster,omitempty"`    // name in the configuration
 	ClusterID string    `json:"cluster_id,omitempty"` // hexadecimal
 	Endpoint  string    `json:"endpoint,omitempty"`   // endpoint of the member that was backed up
+	MemberID  string    `json:"member_id,omitempty"`
 	Version   string    `json:"etcd_version,omitempty"`
 	TakenAt   time.Time `json:"taken_at"`
 	By        string    `json:"by,omitempty"` // user and host that took it

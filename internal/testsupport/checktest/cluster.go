@@ -229,6 +229,12 @@ func (c Cluster) WithPeerPorts(reasons ...cluster.Reason) Cluster {
 	return c
 }
 
+// WithDefragmentation makes the latest metrics of a member show a defragmentation.
+func (c Cluster) WithDefragmentation(member cluster.ID) Cluster {
+	c.Defragmenting = []cluster.ID{member}
+	return c
+}
+
 // WithNewConnections sets the result of opening a new client connection to m1, m2 and so on. Each argument is a failure
 // reason, or "" for success.
 func (c Cluster) WithNewConnections(reasons ...cluster.Reason) Cluster {

@@ -4,124 +4,139 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
-	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/look"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
 )
 
-// suspicion ranks how likely a member's data is to be wrong. Lower values are more trustworthy.
+// suspicion ranks how likely a member's data is to be wrong or outdated. Only a backup from an unsuspected member counts.
 type suspicion int
 
 const (
 	unsuspected     suspicion = iota
 	matchesMajority           // CORRUPT is active, but a majority of voters has the same data
-	undecided                 // CORRUPT is active, and there is no evidence either way
+	undecided                 // members contradict each other, and nothing shows who is right
+	unconfirmed               // the member may lack the latest writes
 	namedByAlarm              // CORRUPT names the member, and no majority confirms its data
 	dataDiffers               // the member's data is known to differ from its peers' data
 )
 
-// hashTimeout bounds the hashing of a member's data, which reads the whole database.
-const hashTimeout = 2 * time.Minute
+// catchUpTimeout is how long learners have to reach the revision that the voters have confirmed.
+const catchUpTimeout = time.Second
 
-// assessSources sets the doubt and suspicion fields of each source. It sends requests only if the CORRUPT alarm is
-// active or the members reported different revisions, which a write between their reads can also cause.
-func assessSources(ctx context.Context, found []source) {
-	var named []cluster.ID
-	for _, s := range found {
-		for _, a := range s.status.Alarms {
-			if a.Type == cluster.Corrupt {
-				named = append(named, a.Member)
-			}
-		}
-	}
-	if len(named) > 0 {
-		assessHashes(ctx, found, named)
-	}
-
-	var newest int64
-	for _, s := range found {
-		newest = max(newest, s.revision)
-	}
-	for i := range found {
-		s := &found[i]
-		if revision, behind := s.staysBelow(ctx, newest); behind {
-			s.suspicion = dataDiffers
-			s.doubt = fmt.Sprintf("it is at revision %d, although another member had confirmed revision %d before", revision, newest)
-		}
+// suspect records a reason for doubt, unless the source has a worse one.
+func (s *source) suspect(level suspicion, doubt string) {
+	if level > s.suspicion {
+		s.suspicion, s.doubt = level, doubt
 	}
 }
 
-// assessHashes ranks the sources by comparing their hashes while the CORRUPT alarm is active. Being named by
-// the alarm carries little weight, because etcd's periodic check blames a follower when it is the leader's
-// data that differs.
-func assessHashes(ctx context.Context, found []source, named []cluster.ID) {
-	hashes := make([]cluster.Fingerprint, len(found))
-	errs := make([]error, len(found))
-	var all sync.WaitGroup
-	for i, s := range found {
-		all.Go(func() { hashes[i], errs[i] = s.hash(ctx) })
-	}
-	all.Wait()
-
-	votes := map[cluster.ID]cluster.Fingerprint{} // by member, as two endpoints may lead to the same one
-	for i, s := range found {
-		if errs[i] == nil && !s.status.IsLearner {
-			votes[s.status.MemberID] = hashes[i]
-		}
-	}
-	common, exists := cluster.MajorityFingerprint(votes, len(found[0].members(ctx)))
+// assessSources finds the reasons to doubt each source. It hashes the members only if the CORRUPT alarm is active.
+func assessSources(ctx context.Context, found []source, seen *look.Look, observer *observe.Observer) {
+	awaitLearners(ctx, found)
 
 	for i := range found {
 		s := &found[i]
-		finding := "no majority of the members was found to have the same data"
-		s.suspicion = undecided
-		switch {
-		case errs[i] != nil:
-			finding = "its data could not be compared: " + errs[i].Error()
-		case exists && hashes[i] == common:
-			s.suspicion, finding = matchesMajority, "a majority of the members has the same data as this one"
-		case exists:
-			s.suspicion, finding = dataDiffers, "a majority of the members has different data from this one"
+		if split := cluster.DescribeSplit(&seen.Verdict); split != "" {
+			s.suspect(undecided, split+", and this is the data of only one")
 		}
-
-		s.doubt = "the alarm CORRUPT is active; " + finding
-		if slices.Contains(named, s.status.MemberID) {
-			s.doubt = "the alarm CORRUPT is active and names this member; " + finding
-			if s.suspicion == undecided {
-				s.suspicion = namedByAlarm
-			}
+		if !s.confirmed {
+			s.suspect(unconfirmed, s.whyUnconfirmed())
 		}
+		s.assessRevision(seen.Findings)
 	}
+	assessHashes(ctx, found, &seen.Verdict, observer)
 }
 
-func (s source) hash(ctx context.Context) (cluster.Fingerprint, error) {
-	ctx, cancel := context.WithTimeout(ctx, hashTimeout)
+// awaitLearners confirms the learners that reach the voters' revision. A learner serves no linearizable read of its own.
+func awaitLearners(ctx context.Context, found []source) {
+	var confirmed int64
+	for _, s := range found {
+		confirmed = max(confirmed, s.revision)
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()
+	for i := range found {
+		s := &found[i]
+		if !s.status.IsLearner || confirmed == 0 {
+			continue
+		}
 
-	r, err := etcd.Ask(ctx, s.conn, s.conn.Maintenance.HashKV, &pb.HashKVRequest{})
-	return cluster.Fingerprint{Sum: r.GetHash(), Revision: r.GetHeader().GetRevision(), Compacted: r.GetCompactRevision()}, err
+		for s.status.Revision.Or(0) < confirmed && background.Sleep(ctx, catchUpTimeout/20) {
+			if now, _ := s.conn.Status(ctx); now != nil && now.MemberID == s.status.MemberID { // Silence leaves it unconfirmed.
+				s.status = *now
+			}
+		}
+		if s.status.Revision.Or(0) >= confirmed {
+			s.confirmed, s.revision = true, confirmed
+		}
+	}
 }
 
-// staysBelow reports whether the member's linearizable reads keep returning a revision lower than one that
-// another member has already confirmed. It reads twice, because some etcd releases return one stale read
-// after a pause.
-func (s source) staysBelow(ctx context.Context, confirmed int64) (revision int64, below bool) {
-	if s.revision == 0 || s.revision >= confirmed {
-		return s.revision, false
+func (s *source) whyUnconfirmed() string {
+	if s.status.IsLearner {
+		return "it is a learner, and no voting member among the endpoints confirms that it has the latest writes"
+	}
+	return "it has no contact with a quorum, so the latest writes may be missing"
+}
+
+// assessRevision doubts a member that has diverged. If that member is ahead of a majority, the majority is in doubt
+// too, because either one has applied writes twice or the others have lost them.
+func (s *source) assessRevision(findings []cluster.RevisionFinding) {
+	for _, f := range findings {
+		switch {
+		case f.Ahead():
+			s.suspect(undecided, fmt.Sprintf("one member is at revision %d, and the majority only at %d", f.Revision, f.Expected))
+		case f.Member == s.status.MemberID:
+			s.suspect(dataDiffers, fmt.Sprintf("it is at revision %d, although another member had confirmed revision %d before", f.Revision, f.Expected))
+		}
+	}
+}
+
+// assessHashes ranks the sources by their hashes if the CORRUPT alarm is active. Being named by the alarm carries
+// little weight, because etcd's periodic check blames a follower when it is the leader's data that differs.
+func assessHashes(ctx context.Context, found []source, v *cluster.Verdict, observer *observe.Observer) {
+	var named []cluster.ID
+	for a := range v.ActiveAlarms {
+		if a.Type == cluster.Corrupt {
+			named = append(named, a.Member)
+		}
+	}
+	if len(named) == 0 {
+		return
 	}
 
-	for range 2 {
-		reading, cancel := context.WithTimeout(ctx, etcd.LinearizableTimeout)
-		r, known := s.conn.ConfirmingRead(reading).Revision.Get()
-		cancel()
-		if !known || r >= confirmed {
-			return r, false
-		}
-		revision = r
+	hashes, err := observer.Hashes(ctx, *v)
+	votes := map[cluster.ID]cluster.Fingerprint{}
+	for _, h := range hashes {
+		votes[h.Member] = cluster.Fingerprint{Sum: h.Hash, Revision: h.Revision, Compacted: h.CompactRevision}
 	}
-	return revision, true
+	common, exists := cluster.MajorityFingerprint(votes, v.Voters.Or(0))
+
+	for i := range found {
+		s := &found[i]
+		own, hashed := votes[s.status.MemberID]
+		level, finding := undecided, "no majority of the members was found to have the same data"
+		switch {
+		case !hashed && err != nil:
+			finding = "its data could not be compared: " + err.Error()
+		case hashed && exists && own == common:
+			level, finding = matchesMajority, "a majority of the members has the same data as this one"
+		case hashed && exists:
+			level, finding = dataDiffers, "a majority of the members has different data from this one"
+		}
+
+		alarm := "the alarm CORRUPT is active"
+		if slices.Contains(named, s.status.MemberID) {
+			alarm += " and names this member"
+			if level == undecided {
+				level = namedByAlarm
+			}
+		}
+		s.suspect(level, alarm+"; "+finding)
+	}
 }

@@ -17,7 +17,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/disk"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/datadir"
-	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/look"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
@@ -53,27 +53,40 @@ func (o Options) notice(text string) {
 	}
 }
 
+// Saved is a backup that has just been stored.
+type Saved struct {
+	backup.Record
+
+	File string // its path or address
+}
+
 // Save writes a backup to a file. The file appears, or replaces an existing one,
 // only when the backup is complete and its test restore has succeeded. If a
 // member fails, hangs or sends a damaged snapshot, the next one is tried.
 //
-// If there is not enough space for the test restore, the record has no ProvenAt.
-func Save(ctx context.Context, o Options, file string) (backup.Record, error) {
+// If there is not enough space for the test restore, the record has no ProvenAt. If no member qualifies, it has a
+// Doubt, and the backup is saved beside an existing file; see [nameForDoubtful].
+func Save(ctx context.Context, o Options, file string) (Saved, error) {
 	o.WorkDir = cmp.Or(o.WorkDir, backup.WorkDirectory(ctx, file))
 	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
-		return backup.Record{}, fmt.Errorf("refusing to overwrite %s: not a regular file", file)
+		return Saved{}, fmt.Errorf("refusing to overwrite %s: not a regular file", file)
 	}
 	if info, err := os.Stat(o.WorkDir); err != nil || !info.IsDir() { // fail before the download rather than after it
-		return backup.Record{}, fmt.Errorf("cannot test the backup in %s: not a directory, or not accessible", o.WorkDir)
+		return Saved{}, fmt.Errorf("cannot test the backup in %s: not a directory, or not accessible", o.WorkDir)
 	}
 	tool := backup.ToolOf(ctx, file)
 	if tool != "" {
 		o.notice(fmt.Sprintf("%s will treat %s as one of its own backups and may count it when removing old ones: use another directory", tool, file))
 	}
 
-	backup.RemoveStale(filepath.Dir(file), filepath.Base(file)) // Leftovers must not count against the free space.
+	requested := file
 	r, err := o.trySources(ctx, func(s source) (backup.Record, error) {
-		size := s.status.DBSize.Or(0) // The free space is checked again while the file is written.
+		if _, err := os.Lstat(requested); s.doubt != "" && !errors.Is(err, fs.ErrNotExist) {
+			file = nameForDoubtful(requested, s.status.MemberID.String())
+		}
+
+		backup.RemoveStale(filepath.Dir(file), filepath.Base(file)) // Leftovers must not count against the free space.
+		size := s.status.DBSize.Or(0)                               // The free space is checked again while the file is written.
 		if err := o.checkRoom(filepath.Dir(file), size, s.largestDatabase); err != nil {
 			return backup.Record{}, writeError{err}
 		}
@@ -109,7 +122,13 @@ func Save(ctx context.Context, o Options, file string) (backup.Record, error) {
 	if err == nil && o.OnSaved != nil {
 		o.OnSaved(file)
 	}
-	return r, err
+	return Saved{Record: r, File: file}, err
+}
+
+// nameForDoubtful returns the name that a doubtful backup gets in place of one that is taken, possibly by the last
+// good backup. Under this name, it replaces only an earlier doubtful backup of the same member.
+func nameForDoubtful(name, memberID string) string {
+	return strings.TrimSuffix(name, Extension) + ".doubtful-" + memberID + Extension
 }
 
 // verify tests the backup that s has sent to part, as far as o and the free space allow, and notes the result
@@ -151,43 +170,21 @@ func Stream(ctx context.Context, o Options, w io.Writer) (backup.Record, error) 
 
 // trySources calls try with each member in order of preference until a call succeeds.
 func (o Options) trySources(ctx context.Context, try func(source) (backup.Record, error)) (backup.Record, error) {
-	dialer, err := etcd.NewDialer(etcd.Options{Cluster: o.Cluster}) // no logger, as the errors contain all the details
+	// The password for operations follows the monitor's discovery, because an operation needs every member. A backup does not.
+	looker, err := look.Open(o.Cluster.WithAuth(o.Cluster.Auth), nil) // no logger, as the errors contain all the details
 	if err != nil {
 		return backup.Record{}, err
 	}
-	defer dialer.Close()
+	defer looker.Close()
 
-	found, err := findSources(ctx, dialer, o.Cluster.Endpoints)
+	found, err := findSources(ctx, looker, o.notice)
 	if err != nil {
 		return backup.Record{}, err
-	}
-	defer func() {
-		for _, s := range found {
-			s.conn.Close()
-		}
-	}()
-
-	for _, s := range found {
-		if one := found[0]; s.status.ClusterID != one.status.ClusterID {
-			return backup.Record{}, fmt.Errorf("the endpoints belong to different clusters: %s is in cluster %s, but %s is in cluster %s",
-				one.conn.URL, one.status.ClusterID, s.conn.URL, s.status.ClusterID)
-		}
 	}
 
 	var errs []error
 	for i, s := range found {
 		s.isLast = i == len(found)-1
-		switch {
-		case s.confirmed:
-		case s.status.IsLearner:
-			o.notice(s.conn.URL + " is a learner: the latest writes may be missing from the backup")
-		default:
-			o.notice(s.conn.URL + " sees no quorum: the latest writes may be missing from the backup")
-		}
-		if s.doubt != "" {
-			o.notice("the data of " + s.conn.URL + " may be wrong: " + s.doubt)
-		}
-
 		r, err := try(s)
 		if err == nil {
 			for _, failure := range errs {
@@ -226,7 +223,7 @@ func (s source) warnIfChanged(ctx context.Context, notice func(string)) {
 func (s source) save(ctx context.Context, cluster string, w io.Writer) (backup.Record, error) {
 	r := backup.Record{
 		Cluster: cluster, ClusterID: s.status.ClusterID.String(), Endpoint: s.conn.URL, Version: s.status.Version,
-		Doubt: s.doubt, TakenAt: now(), By: userAtHost(), Members: s.members(ctx), Revision: max(s.revision, s.status.Revision.Or(s.revision)),
+		MemberID: s.status.MemberID.String(), Doubt: s.doubt, TakenAt: now(), By: userAtHost(), Members: s.members, Revision: max(s.revision, s.status.Revision.Or(s.revision)),
 	}
 	d := newDigest()
 	err := s.download(ctx, io.MultiWriter(w, d))

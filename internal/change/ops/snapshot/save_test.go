@@ -105,7 +105,7 @@ func TestSaveCheckAndRestoreOnRealCluster(t *testing.T) {
 			t.Errorf("notices: %q", notices)
 		}
 	})
-	t.Run("members in trouble", func(t *testing.T) { trouble(t, c, o, &notices) })
+	t.Run("members in trouble", func(t *testing.T) { trouble(t, c, o) })
 
 	etcdtest.OK(t, c.Restore(t.Context(), file, 0, 1, 2))
 	all, err := c.Client(t).Get(t.Context(), "/key/", clientv3.WithPrefix())
@@ -345,7 +345,7 @@ func killed(t *testing.T, endpoints []string) {
 
 // trouble: a member that hangs is skipped, and one without a quorum is better
 // than none.
-func trouble(t *testing.T, c *etcdtest.Cluster, o Options, notices *[]string) {
+func trouble(t *testing.T, c *etcdtest.Cluster, o Options) {
 	etcdtest.OK(t, c.Member(0).Freeze())
 	r, err := Save(t.Context(), o, filepath.Join(t.TempDir(), "a.db"))
 	if err != nil || r.Endpoint == c.Member(0).ClientURL() {
@@ -357,10 +357,9 @@ func trouble(t *testing.T, c *etcdtest.Cluster, o Options, notices *[]string) {
 		t.Errorf("a member that hangs, alone: %v", err)
 	}
 	etcdtest.OK(t, c.Member(1).Kill())
-	*notices = nil
 	r, err = Save(t.Context(), o, filepath.Join(t.TempDir(), "a.db"))
-	if err != nil || r.Keys != written || !strings.Contains(strings.Join(*notices, "\n"), "sees no quorum") {
-		t.Errorf("without a quorum: %+v, %v, %q", r, err, *notices)
+	if err != nil || r.Keys != written || !strings.Contains(r.Doubt, "no contact with a quorum") {
+		t.Errorf("without a quorum: %+v, %v", r, err)
 	}
 	etcdtest.OK(t, c.Member(0).Thaw())
 	etcdtest.OK(t, c.Member(1).Restart(t.Context()))

@@ -8,13 +8,15 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/look"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
@@ -22,15 +24,26 @@ import (
 // immediately, from a copy-on-write view of its database.
 const stallTimeout = 30 * time.Second
 
+const (
+	// electionTimeout is how long a backup waits for a leader. An election takes up to twice etcd's election timeout,
+	// which k3s sets to five seconds.
+	electionTimeout = 12 * time.Second
+	// defragmentationTimeout is how long a backup waits if the only members that it could come from are being defragmented.
+	defragmentationTimeout = 10 * time.Minute
+)
+
 // source is a member from which a backup can be taken.
 type source struct {
-	conn   *etcd.Conn
-	status cluster.Status
-	// confirmed is true if a linearizable read through the member succeeded before the
-	// backup, so its database has everything that was acknowledged by then.
+	conn       *etcd.Conn
+	status     cluster.Status
+	configured bool // its endpoint was not discovered
+	members    []backup.Member
+	// revision is one that the cluster has confirmed, and that the member has reached. Its database then has everything
+	// that was acknowledged before the backup. It is 0 if unknown.
+	revision int64
+	// confirmed is true if the member has served a linearizable read, or is a learner that has caught up with one.
 	confirmed bool
-	revision  int64 // the revision of the linearizable read; 0 if unknown
-	// doubt explains why the member's data may be wrong, and suspicion ranks how likely that is; see assessSources.
+	// doubt explains why a backup from the member would not count, and suspicion ranks that; see assessSources.
 	doubt     string
 	suspicion suspicion
 	// largestDatabase is the size of the largest database among all members that answered, in bytes.
@@ -38,90 +51,107 @@ type source struct {
 	isLast          bool // no other member is left to try
 }
 
-// findSources queries all endpoints concurrently and returns the members that answer,
-// best first; see compareSources.
-func findSources(ctx context.Context, dialer *etcd.Dialer, endpoints []string) ([]source, error) {
-	found := make([]source, len(endpoints))
-	errs := make([]error, len(endpoints))
-	var all sync.WaitGroup
-	for i, url := range endpoints {
-		all.Go(func() { found[i], errs[i] = probeSource(ctx, dialer, url) })
+// findSources looks at the cluster, and returns the members that answer, best first; see compareSources.
+func findSources(ctx context.Context, looker *look.Looker, notice func(string)) ([]source, error) {
+	announced := false
+	seen, err := looker.Until(ctx, func(l *look.Look) time.Duration {
+		wait := patience(l)
+		if wait == defragmentationTimeout && !announced {
+			notice("waiting, because " + cluster.DescribeDefragmentation(&l.Verdict, l.Defragmenting))
+			announced = true
+		}
+		return wait
+	})
+	if err != nil {
+		return nil, err
 	}
-	all.Wait()
 
-	found = slices.DeleteFunc(found, func(s source) bool { return s.conn == nil })
+	found := sourcesIn(&seen, looker.Observer)
 	if len(found) == 0 {
-		return nil, NoSourceError{errors.Join(errs...)}
+		return nil, NoSourceError{errors.New(strings.Join(cluster.DescribeFailures(&seen.Verdict), "\n"))}
 	}
 
-	var largest int64
-	for _, s := range found {
-		largest = max(largest, s.status.DBSize.Or(largest))
-	}
-	for i := range found {
-		found[i].largestDatabase = largest
-	}
-
-	assessSources(ctx, found)
+	assessSources(ctx, found, &seen, looker.Observer)
 	slices.SortStableFunc(found, compareSources)
 	return found, nil
 }
 
-func probeSource(ctx context.Context, dialer *etcd.Dialer, url string) (source, error) {
-	conn, err := dialer.Dial(etcd.Address{URL: url})
-	if err != nil {
-		return source{}, err
+// patience returns how long it is worth waiting for a confirmed member.
+func patience(l *look.Look) time.Duration {
+	v := &l.Verdict
+	isConfirmed := func(a cluster.Answer) bool { return a.Status != nil && a.Read.Confirmed() }
+	turnsUsAway := func(f cluster.EndpointFailure) bool {
+		return f.Failure.Reason.TLS() || f.Failure.Reason == cluster.ReasonDenied || f.Failure.Reason == cluster.ReasonAuth && f.Failure.Login == 0
 	}
+	up, counted := v.VotersUp.Get()
+	noMajorityIsUp := counted && up < v.QuorumSize.Or(0)
 
-	reading, cancel := context.WithTimeout(ctx, etcd.LinearizableTimeout)
-	defer cancel()
-	read := make(chan cluster.Read, 1)
-	go func() { read <- conn.ConfirmingRead(reading) }()
-	status, failure := conn.Status(ctx)
-	if failure != nil { // Do not wait for the read, which a hung member would not answer either.
-		cancel()
+	switch {
+	case slices.ContainsFunc(l.Answers, isConfirmed):
+		return 0
+	case len(l.Defragmenting) > 0:
+		return defragmentationTimeout
+	case !v.Up, noMajorityIsUp, v.QuorumUnknown == cluster.UnknownLearnerOnly:
+		return 0
+	case len(v.Failed) == len(l.Answers) && slices.ContainsFunc(v.Failed, turnsUsAway):
+		return 0
 	}
-
-	r := <-read
-	if failure != nil {
-		conn.Close()
-		return source{}, errors.New(cluster.DescribeFailure(url, *failure))
-	}
-	revision := r.Revision.Or(0) // 0 if unknown, which sets no minimum revision for the backup
-	return source{conn: conn, status: *status, confirmed: r.Confirmed(), revision: revision}, nil
+	return electionTimeout
 }
 
-// compareSources orders sources by preference. It prefers the least suspect data, then members that confirmed
-// a linearizable read, then followers because the leader has more work, and finally the highest applied
-// index.
+// sourcesIn returns the members of the main cluster that have returned their status, once for each endpoint.
+func sourcesIn(seen *look.Look, observer *observe.Observer) (found []source) {
+	var largest int64
+	for _, a := range seen.Answers {
+		conn := observer.ConnOf(a)
+		if conn == nil || a.Status == nil || a.Status.ClusterID != seen.Verdict.MainCluster {
+			continue
+		}
+
+		list := seen.Verdict.List
+		if own, exists := lists.Find(seen.PartLists, func(l cluster.MemberList) bool { return l.Endpoint == a.Endpoint }); exists {
+			list = own.Members
+		}
+		found = append(found, source{
+			conn: conn, status: *a.Status, configured: a.Configured, members: Voters(list),
+			confirmed: a.Read.Confirmed(), revision: a.Read.Revision.Or(0),
+		})
+		largest = max(largest, a.Status.DBSize.Or(largest))
+	}
+
+	for i := range found {
+		found[i].largestDatabase = largest
+	}
+	return found
+}
+
+// compareSources orders sources by preference. The least suspect data comes first. If it is in doubt, the most
+// recent one loses the least. Otherwise, the user's choice of endpoints counts, and then who can best spare the work.
 func compareSources(a, b source) int {
-	falseFirst := func(a, b bool) int {
+	trueFirst := func(a, b bool) int {
 		switch {
 		case a == b:
 			return 0
-		case b:
+		case a:
 			return -1
 		}
 		return 1
 	}
+
+	order := cmp.Compare(a.suspicion, b.suspicion)
+	if order == 0 && a.doubt != "" {
+		order = cmp.Compare(b.status.Revision.Or(0), a.status.Revision.Or(0))
+	}
 	return cmp.Or(
-		cmp.Compare(a.suspicion, b.suspicion),
-		falseFirst(!a.confirmed, !b.confirmed),
-		falseFirst(a.isLeader(), b.isLeader()),
+		order,
+		trueFirst(a.configured, b.configured),
+		trueFirst(!a.status.IsLearner, !b.status.IsLearner), // Only voters are compared with each other.
+		trueFirst(!a.isLeader(), !b.isLeader()),
 		cmp.Compare(b.status.Applied.Or(0), a.status.Applied.Or(0)), // An unknown index comes last.
 	)
 }
 
 func (s source) isLeader() bool { return s.status.Leader == s.status.MemberID }
-
-// members returns the voting members of the cluster, according to this member.
-func (s source) members(ctx context.Context) []backup.Member {
-	list, failure := s.conn.MemberList(ctx, 1000)
-	if failure != nil {
-		return nil
-	}
-	return Voters(list.Members)
-}
 
 // Voters returns the voting members that have a name, sorted by name.
 func Voters(list []cluster.ListedMember) []backup.Member {

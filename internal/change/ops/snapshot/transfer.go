@@ -17,14 +17,14 @@ import (
 
 // Upload takes a backup and stores it in a remote backend. The backup is first saved and tested in a
 // temporary directory under o.WorkDir, which defaults to the system's temporary directory.
-func Upload(ctx context.Context, o Options, backend backup.Backend, name string) (backup.Record, error) {
+func Upload(ctx context.Context, o Options, backend backup.Backend, name string) (Saved, error) {
 	if err := checkReachable(ctx, backend, name); err != nil {
-		return backup.Record{}, err
+		return Saved{}, err
 	}
 
 	directory, done, err := TempDir(o.WorkDir)
 	if err != nil {
-		return backup.Record{}, err
+		return Saved{}, err
 	}
 	defer done()
 
@@ -36,6 +36,10 @@ func Upload(ctx context.Context, o Options, backend backup.Backend, name string)
 		return r, err
 	}
 
+	if r.Doubt != "" && !isFreeName(ctx, backend, name) {
+		name = nameForDoubtful(name, r.MemberID)
+	}
+	r.File = backend.Path(name)
 	if r.Damage != "" && !isFreeName(ctx, backend, name) {
 		return r, fmt.Errorf("%s was not replaced: %s", backend.Path(name), r.Damage)
 	}
@@ -45,7 +49,7 @@ func Upload(ctx context.Context, o Options, backend backup.Backend, name string)
 		return r, err
 	}
 	defer func() { _ = f.Close() }()
-	return r, backup.Store(ctx, backend, name, r, func() error { return backend.Put(ctx, name, f, r.Size) })
+	return r, backup.Store(ctx, backend, name, r.Record, func() error { return backend.Put(ctx, name, f, r.Size) })
 }
 
 // isFreeName reports whether an upload under name would replace nothing. A write-only access key cannot find that
