@@ -98,7 +98,7 @@ var troubledClusters = map[string]troubledCluster{
 		},
 		want: map[string]outcome{
 			"save": {}, "census": {0, fmt.Sprint("at revision ", ordersInTrouble+1)},
-			"defrag": {1, "is being defragmented"}, "compact": {0, "remove the revisions"}, "recover": {1, "has a quorum"},
+			"defrag": {1, "is being defragmented"}, "compact": {1, "is being defragmented"}, "recover": {1, "has a quorum"},
 			"benchmark": {1, "is being defragmented"}, "diagnose": {exitDegraded, "defrag_running"},
 		},
 	},

@@ -44,3 +44,20 @@ func TestBatchNeverPromptsForConfirmation(t *testing.T) {
 		}
 	}
 }
+
+func TestUserFlagTurnsDiscoveryOffUnlessItWasChosen(t *testing.T) {
+	for name, c := range map[string]struct {
+		flags        target
+		chosen, want bool
+	}{
+		"no login":   {want: true},
+		"a password": {flags: target{user: "ann:hunter2"}},
+		"a token":    {flags: target{token: "abc"}},
+		"chosen":     {flags: target{user: "ann:hunter2"}, chosen: true, want: true},
+	} {
+		got, err := c.flags.withFlags(t.Context(), config.Cluster{DiscoverMembers: true, DiscoveryChosen: c.chosen})
+		if err != nil || got.DiscoverMembers != c.want {
+			t.Errorf("%s: discovery is %t, %v", name, got.DiscoverMembers, err)
+		}
+	}
+}

@@ -1,7 +1,6 @@
 package ops
 
 import (
-	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -53,6 +52,10 @@ func (d Defragment) Plan(f Facts) Plan {
 		p.advise("Wait for the allowed hours, or override them with --hours=''.")
 	}
 
+	if f.Defragmentation() != "" {
+		return p // Refusals about the member that is blocked would only distract.
+	}
+
 	needsOutage := d.addSteps(&p, &f)
 	if needsOutage {
 		p.advise("Choose a quiet time, and accept the outage with --allow-outage (over HTTP: allow_outage).")
@@ -89,13 +92,6 @@ func (d Defragment) addSteps(p *Plan, f *Facts) (needsOutage bool) {
 	members, err := f.selectMembers(d.Members)
 	if err != nil {
 		p.refuse(err)
-		return false
-	}
-	if busy := f.Defragmentation(); busy != "" {
-		if len(p.Refusals) == 0 {
-			p.refuse(errors.New(busy))
-			p.advise("Wait until it responds again, then repeat this command.")
-		}
 		return false
 	}
 

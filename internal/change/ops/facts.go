@@ -155,7 +155,7 @@ func memberListTimedOut(v *cluster.Verdict) bool {
 // checkOperable returns an error if nothing at all may be changed in this cluster.
 func (f *Facts) checkOperable() error {
 	switch {
-	case !cluster.IsTrue(f.HasQuorum) && f.Defragmentation() != "":
+	case f.Defragmentation() != "": // This comes first, because it may be why no member responds.
 		return errors.New(f.Defragmentation() + ": wait until it responds again, then repeat this command")
 	case !f.Up:
 		return f.refusedFor(check.Unreachable, f.PrependFailures("no member is responding"))
@@ -208,10 +208,6 @@ func (f *Facts) Defragmentation() string {
 // operator accepts the downtime. If members have failed, an outage is acceptable only to clear the NOSPACE
 // alarm.
 func (f *Facts) checkCanSpare(id cluster.ID, outage bool) error {
-	others := slices.DeleteFunc(cluster.Defragmenting(f.Digests), func(busy cluster.ID) bool { return busy == id })
-	if len(others) > 0 {
-		return errors.New(cluster.DescribeDefragmentation(&f.Verdict, others))
-	}
 	if len(f.healthyVoters(id)) >= f.quorumSize() || outage && f.NoSpace() && len(f.healthyVoters()) >= f.quorumSize() {
 		return nil
 	}

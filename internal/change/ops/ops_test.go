@@ -105,6 +105,10 @@ func TestOperationsRecoverRealClusterFromFullQuota(t *testing.T) {
 	}
 	etcdtest.OK(t, c.RaiseNoSpace(t.Context()))
 	t.Run("lock without space", func(t *testing.T) { testLock(t, ours, open(t, c, "bob")) })
+	etcdtest.OK(t, ours.updateSizes(t.Context()))
+	if roles, err := c.Client(t).RoleList(t.Context()); err != nil || len(roles.Roles) > 0 {
+		t.Errorf("updating the sizes has left %v: %v", roles, err)
+	}
 	repair := RepairNoSpace{}
 	done(t, ours, repair, planned(t, ours, repair))
 	_, err = c.Client(t).Put(t.Context(), "a", "b")

@@ -142,7 +142,7 @@ func TestDecideProposesOrBlocksRemedies(t *testing.T) {
 		{"an upgrade", "fragmentation", healthy(3, fragmented, func(v *fleet.View) { v.Verdict.Members[2].Status.Version = "3.6.16" }), whole + " | the members run different versions"},
 		{"a downgrade", "fragmentation", healthy(3, fragmented, func(v *fleet.View) { v.Verdict.Members[2].Status.DowngradeEnabled = cluster.Known(true) }), whole + " | a downgrade is under way"},
 		{"a backup is being taken", "fragmentation", healthy(3, fragmented, func(v *fleet.View) { v.Digests[1].Digest = digest("active_snapshots", 1) }), whole + " | a backup is being taken from m2, or it is sending a snapshot to another member"},
-		{"a defragmentation is running", "fragmentation", healthy(3, fragmented, func(v *fleet.View) { v.Digests[1].Digest = digest("defrag_inflight", 1) }), " | member m2 is being defragmented"},
+		{"a defragmentation is running", "fragmentation", healthy(3, fragmented, func(v *fleet.View) { v.Digests[1].Digest = digest("defrag_inflight", 1) }), " | member m2 is being defragmented: wait until it responds again, then repeat this command"},
 		{"an election", "fragmentation", healthy(3, fragmented, func(v *fleet.View) { v.Track.LeaderSince = cluster.Known(noon.Add(-time.Minute)) }), whole + " | the leader changed less than 5 minutes ago"},
 		{"different data", "fragmentation", healthy(3, fragmented, func(v *fleet.View) { v.Hash = &fleet.HashReport{Mismatch: cluster.Known(true)} }), whole + " | the members have different data"},
 		{"no backups", "fragmentation", healthy(3, fragmented, func(v *fleet.View) { v.Backups = nil }), whole + " | no backups are configured, and this action cannot be undone"},

@@ -48,9 +48,6 @@ func safetyBlockers(c *Case, f *ops.Facts, a action, plan ops.Plan) []blocker {
 	list = append(list, recentElection(c)...)
 	block(upgradeInProgress(c.View.Verdict.Members))
 	block(snapshotInProgress(f))
-	if why := f.Defragmentation(); !slices.Contains(plan.Refusals, why) {
-		block(why)
-	}
 	if membersHaveDiverged(c, f) {
 		block("the members have different data")
 	}
