@@ -130,6 +130,10 @@ func unjudgedTargets(file *config.File, c benchmark.Config) []config.Warning {
 }
 
 func (f *benchmarkFlags) run(ctx context.Context, kind string, stdout, stderr io.Writer) error {
+	if err := f.settings.CheckTarget(); err != nil {
+		return err
+	}
+
 	f.settings.Warn(stderr,
 		cli.NoEffectRule{When: true, Flags: "benchmark-enabled benchmark-interval", Why: "only serve runs benchmarks on a schedule"},
 		cli.NoEffectRule{When: true, Flags: "member-metrics", Why: "a benchmark always tries to read the members' own metrics"},

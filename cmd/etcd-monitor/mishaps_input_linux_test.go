@@ -23,7 +23,16 @@ func TestMishapOfEmptyInputChangesNothing(t *testing.T) {
 	c.write("empty.txt", "cas /mode blue green --endpoints=''\n")
 	c.ok(c.cluster.Put(t.Context(), 1100, 1)) // A compaction keeps 1000 revisions by default.
 
-	const noEndpoint = "--endpoints: no endpoint given"
+	endpoint := c.cluster.Member(0).ClientURL()
+	c.write("one.yml", "etcd: {endpoints: ['"+endpoint+"']}\n")
+	c.write("domain.txt", "del --discovery-srv=\n")
+
+	const (
+		noEndpoint = "--endpoints: no endpoint given"
+		noFile     = "--config.file is empty"
+		noCluster  = "--cluster is empty"
+		noDomain   = "--discovery-srv is empty"
+	)
 	for _, tt := range []struct {
 		line string
 		code int
@@ -54,10 +63,39 @@ func TestMishapOfEmptyInputChangesNothing(t *testing.T) {
 		{line: `benchmark write --ops=1 --endpoints=""`, code: 2, want: noEndpoint},
 		{line: `remedies reset --endpoints=""`, code: 2, want: noEndpoint},
 
-		{line: `ctl --endpoints="" snapshot save a.db --min-free=0`, want: "--endpoints: has no effect: it is empty"},
-		{line: `ctl --config.file="" get /mode`, want: "--config.file: has no effect: it is empty"},
-		{line: `ctl --cluster="" unlock`, want: "--cluster: has no effect: it is empty"},
-		{line: `ctl --discovery-srv="" unlock`, want: "--discovery-srv: has no effect: it is empty"},
+		{line: `ctl --endpoints="" snapshot save a.db --min-free=0`, code: 2, want: noEndpoint},
+		{line: `ctl --config.file=one.yml --endpoints="" del /mode`, code: 2, want: noEndpoint},
+
+		{line: `ctl --config.file="" del /mode --prefix`, code: 2, want: noFile},
+		{line: `ctl --config.file "" get /mode`, code: 2, want: noFile},
+		{line: `--config.file="" ctl del /mode`, code: 2, want: noFile},
+		{line: `ctl del /mode --config.file=""`, code: 2, want: noFile},
+		{line: `ctl cas /mode blue green --config.file ""`, code: 2, want: noFile},
+		{line: `ctl --config.file=one.yml cas /mode blue green --config.file=""`, code: 2, want: noFile},
+		{line: `ctl --config.file="" --cluster=default raw del /mode`, code: 2, want: noFile},
+		{line: `ctl --config.file="" --local=false batch batch.txt`, code: 2, want: noFile},
+		{line: `benchmark write --ops=1 --config.file=""`, code: 2, want: noFile},
+		{line: `--run-benchmark --benchmark-ops=1 --config.file ""`, code: 2, want: noFile},
+		{line: `remedies reset --config.file=""`, code: 2, want: noFile},
+
+		{line: `ctl --cluster="" del /mode`, code: 2, want: noCluster},
+		{line: `ctl defrag --cluster "" --min-gain=0 --allow-outage --yes`, code: 2, want: noCluster},
+		{line: `benchmark write --ops=1 --cluster=""`, code: 2, want: noCluster},
+		{line: `remedies reset --cluster ""`, code: 2, want: noCluster},
+
+		// Without a key, etcdctl cannot delete anything at its own default endpoint, which is not the cell's.
+		{line: `ctl --discovery-srv="" del`, code: 2, want: noDomain},
+		{line: `ctl del -d ""`, code: 2, want: noDomain},
+		{line: `ctl cas /mode blue green --discovery-srv ""`, code: 2, want: noDomain},
+		{line: `ctl batch domain.txt`, code: 1, want: noDomain},
+
+		// Another flag names the cluster, or the command needs none.
+		{line: `ctl --config.file=one.yml --cluster="" get /mode`, want: "blue"},
+		{line: `ctl --config.file="" --cluster="" get /mode -d "" --endpoints=` + endpoint, want: "blue"},
+		{line: `ctl unlock --dry-run --config.file="" --endpoints="" --endpoints=` + endpoint},
+		{line: `ctl endpoint health --cluster`, want: "is healthy"},
+		{line: `ctl get -- --discovery-srv=`},
+		{line: `ctl --config.file="" version`},
 	} {
 		c.put("/mode", "blue")
 		got := c.run(tt.line)

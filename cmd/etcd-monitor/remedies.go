@@ -23,6 +23,10 @@ func addRemediesReset(remedies *kingpin.CmdClause) command {
 	name := cmd.Flag("cluster", "Name of the cluster, if several are configured.").NoEnvar().String()
 
 	return command{name: cmd.FullCommand(), run: func(ctx context.Context, stdout, stderr io.Writer) error {
+		if err := s.CheckTarget(); err != nil {
+			return err
+		}
+
 		s.Warn(stderr, cli.NoEffectRule{When: true, Flags: "db-quota-bytes metrics-urls member-metrics", Why: "this command only deletes a key"})
 		file, err := s.loadAndWarn(ctx, stderr, clusterSections...)
 		if err != nil {

@@ -23,6 +23,7 @@ const WarningPrefix = "etcd-monitor: warning: "
 // warning.
 type Input struct {
 	given map[string]string // values by flag name, without dashes; "true" or "false" for a boolean flag
+	flags []GivenFlag       // in the order of the command line, with repeated flags
 	// variables maps flag names to the environment variables that set them. It omits flags for configuration
 	// keys, which other commands also use.
 	variables map[string]string
@@ -30,6 +31,9 @@ type Input struct {
 	AsComments bool
 	warned     []string
 }
+
+// GivenFlag is a flag on the command line. Its name has no dashes.
+type GivenFlag struct{ Name, Value string }
 
 // NoEffectRule is a rule stating that Flags have no effect if When is true, for the reason Why.
 type NoEffectRule struct {
@@ -78,6 +82,7 @@ func (in *Input) Note(flag, value string) {
 		in.given = map[string]string{}
 	}
 	in.given[flag] = value
+	in.flags = append(in.flags, GivenFlag{Name: flag, Value: value})
 }
 
 // Value returns the value of a command-line flag, or "" if the flag was not given. The value of a boolean

@@ -30,7 +30,6 @@ type batch struct {
 }
 
 func addBatch(cmd *kingpin.CmdClause, t *target) cli.Action {
-	t.changesEtcd = true
 	b := &batch{target: t}
 	cmd.Arg("FILE", "File containing the commands; - for standard input.").Default("-").StringVar(&b.file)
 	cmd.Flag("continue-on-error", "Continue after a command fails.").BoolVar(&b.continueOnError)

@@ -30,7 +30,6 @@ type cas struct {
 }
 
 func addCAS(cmd *kingpin.CmdClause, t *target) cli.Action {
-	t.changesEtcd = true
 	c := &cas{target: t}
 	cmd.Arg("KEY", "The key.").Required().StringVar(&c.key)
 	cmd.Arg("VALUES", "OLD and NEW, or only NEW with --absent or --prev-revision. "+

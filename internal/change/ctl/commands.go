@@ -2,7 +2,6 @@ package ctl
 
 import (
 	"context"
-	"errors"
 	"io"
 	"slices"
 	"strconv"
@@ -159,11 +158,10 @@ func (c *command) parse(t *target, args []string, stdout, stderr io.Writer) (cli
 		return nil, cli.Suggest(app, err)
 	}
 
-	// An unset shell variable must not redirect a change to the default cluster.
-	if t.changesEtcd && t.hasEmptyEndpoints() {
-		return nil, errors.New("--endpoints: no endpoint given")
+	if c.offline {
+		return run, nil
 	}
-	return run, nil
+	return run, t.CheckTarget()
 }
 
 // normalizeFlag rewrites flag syntax that etcdctl accepts but kingpin does not. For a boolean flag,

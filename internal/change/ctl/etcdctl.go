@@ -64,7 +64,9 @@ func RunAsEtcdctl() {
 // runInEtcdctl passes a command to etcdctl, together with the connection settings of the configured cluster,
 // if any. It returns the exit code.
 func (t *target) runInEtcdctl(ctx context.Context, args []string, stdout, stderr io.Writer) int {
-	t.Warn(stderr, t.emptyFlagRules()...)
+	if err := t.checkEtcdctlTarget(args); err != nil {
+		return cli.Fail(stderr, err)
+	}
 
 	flags, environ := flagsOverridingEnv(args), environFor(args)
 	if t.hasNoConfig(environ) {
@@ -93,6 +95,22 @@ func (t *target) runInEtcdctl(ctx context.Context, args []string, stdout, stderr
 	}
 	serverName := cmp.Or(t.serverName, config.ServerName(c, cmp.Or(c.Endpoints...)))
 	return etcdctl(ctx, withServerName(etcdctlEnv(environ, settings, flags), serverName), args, t.stdin, stdout, stderr)
+}
+
+// checkEtcdctlTarget is [cli.Input.CheckTarget] for an etcdctl command line, in which --cluster has another meaning.
+func (t *target) checkEtcdctlTarget(args []string) error {
+	values := flagValues(args)
+	asksForHelp := values["help"] != nil || values["-h"] != nil
+	if asksForHelp || !needsEtcd(args) {
+		return nil
+	}
+
+	for _, flag := range []string{"config.file", "endpoints", "discovery-srv"} {
+		for _, value := range values[flag] {
+			t.Note(flag, value)
+		}
+	}
+	return t.CheckTarget()
 }
 
 // environFor returns our environment, with the password that goes with the --user of an etcdctl command line.

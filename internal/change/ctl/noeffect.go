@@ -1,7 +1,6 @@
 package ctl
 
 import (
-	"os"
 	"slices"
 	"strings"
 
@@ -17,7 +16,7 @@ func (t *target) noEffectRules(c *command) []cli.NoEffectRule {
 	withTimeout := commandNamesWhere(func(c command) bool { return c.hasTimeout })
 	withMembers := commandNamesWhere(func(c command) bool { return c.printsMembers })
 
-	rules := []cli.NoEffectRule{
+	return []cli.NoEffectRule{
 		{When: true, Flags: "debug keepalive-time keepalive-timeout max-recv-bytes max-request-bytes", Why: "only etcdctl commands use it"},
 		unusedConnectionFlags(c.offline),
 		{When: !c.hasTimeout, Flags: "command-timeout", Why: "among etcd-monitor's own commands, only " + strings.Join(withTimeout, " and ") + " use it"},
@@ -34,21 +33,6 @@ func (t *target) noEffectRules(c *command) []cli.NoEffectRule {
 		{When: t.srvDomain != "", Flags: "endpoints", Why: "--discovery-srv replaces it"},
 		{When: t.srvDomain == "", Flags: "discovery-srv-name insecure-discovery", Why: "it needs --discovery-srv"},
 		{When: t.token != "", Flags: "user password", Why: "--auth-jwt-token replaces it"},
-	}
-	return append(rules, t.emptyFlagRules()...)
-}
-
-// emptyFlagRules returns the rules for flags that should select the cluster but are empty, as they are if a
-// shell variable is unset.
-func (t *target) emptyFlagRules() []cli.NoEffectRule {
-	const why = "it is empty, so it does not select a cluster"
-	return []cli.NoEffectRule{
-		{When: t.hasEmptyEndpoints(), Flags: "endpoints", Why: why},
-		{When: t.name == "", Flags: "cluster", Why: why},
-
-		// These two flags do have an effect if they switch off their environment variables.
-		{When: t.file == "" && os.Getenv("ETCD_MONITOR_CONFIG_FILE") == "", Flags: "config.file", Why: why},
-		{When: t.srvDomain == "" && os.Getenv(variableForFlag("discovery-srv")) == "", Flags: "discovery-srv", Why: why},
 	}
 }
 

@@ -26,7 +26,6 @@ type changeFlags struct {
 }
 
 func addChangeFlags(cmd *kingpin.CmdClause, t *target) *changeFlags {
-	t.changesEtcd = true
 	f := &changeFlags{target: t}
 	cmd.Flag("dry-run", "Print the plan without changing anything.").BoolVar(&f.dryRun)
 	cmd.Flag("yes", "Execute the plan without asking for confirmation.").Short('y').BoolVar(&f.yes)

@@ -49,7 +49,6 @@ type target struct {
 	trustedMember string // --trust, for commands that compare the members' data
 	quotaBytes    int64  // --db-quota-bytes; 0 if it was not set
 
-	changesEtcd         bool // whether the built-in command can change the cluster
 	hasEtcdctlEndpoints bool // whether an etcdctl command was given --endpoints
 	localHintChecked    bool // whether suggestLocalFlag has already run
 	cannotConnect       bool // set by open if connecting or logging in failed
@@ -110,12 +109,6 @@ func newTarget(args []string) (*target, []string, error) {
 		}
 		args = args[length:]
 	}
-}
-
-// hasEmptyEndpoints reports whether a built-in command was given --endpoints without any endpoint, and
-// --discovery-srv does not replace the flag.
-func (t *target) hasEmptyEndpoints() bool {
-	return t.Has("endpoints") && len(t.endpoints) == 0 && t.srvDomain == ""
 }
 
 // config returns the configuration. It is read only once, because the file may be a pipe.
