@@ -1,6 +1,7 @@
 package platform
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -51,6 +52,7 @@ type procedureInput struct {
 func (s Site) expandProcedure(p procedure, in procedureInput) (display.Step, bool) {
 	step := display.Step{Outline: p.outline}
 	var sentences, combined []string
+	var machine string // where the last of the combined commands runs
 	for _, part := range p.parts {
 		expanded := s.expandPart(part, in)
 		step.Parts = append(step.Parts, expanded)
@@ -62,29 +64,43 @@ func (s Site) expandProcedure(p procedure, in procedureInput) (display.Step, boo
 		}
 
 		sentences = append(sentences, expanded.Text)
-		if part.heading != "" {
-			combined = append(combined, part.heading)
+		changesMachine := machine != "" && machine != part.on
+		if changesMachine || part.heading != "" {
+			combined = append(combined, cmp.Or(part.heading, "# On "+part.on+":"))
 		}
-		combined = append(combined, part.commands...)
+		combined, machine = append(combined, part.commands...), part.on
 	}
 
 	step.Text = display.Enumerate(p.text, sentences)
 	step.Commands = s.expandCommands(combined, in)
-
-	// Commands that must not follow a failure within one block must not do so as parts either.
-	if slices.ContainsFunc(step.Commands, display.IsBlock) {
-		for i, part := range step.Parts {
-			step.Parts[i].Commands = Blocks(part.Commands)
-		}
-	}
 	return step, p.text != ""
 }
 
+// expandPart returns a part as a block of its own, which no output merges with that of another machine.
 func (s Site) expandPart(p part, in procedureInput) display.Step {
 	if p.unguarded {
 		in.guard = nil
 	}
-	return display.Step{Outline: p.on + ": " + p.does, Text: "On " + p.on + ": " + p.text, Commands: s.expandCommands(p.commands, in)}
+	return display.Step{Outline: p.on + ": " + p.does, Text: "On " + p.on + ": " + p.text, Commands: Blocks(s.expandCommands(p.commands, in))}
+}
+
+// expandToSteps returns a procedure with one step for each part, for reports, which print a step's commands together.
+func (s Site) expandToSteps(p procedure) (steps []display.Step) {
+	if p.text != "" && len(p.parts) == 0 {
+		return []display.Step{display.Do(p.text)}
+	}
+
+	opening := p.text + " On "
+	for i, part := range p.parts {
+		commands := s.expandCommands(part.commands, procedureInput{})
+		if i > 0 && p.parts[i-1].on == part.on { // The same shell knows whether the part before has failed.
+			commands = []string{display.SkipIfLastFailed(Blocks(commands)[0])}
+		}
+
+		steps = append(steps, display.Do(opening+part.on+", "+strings.TrimSuffix(part.text, ".")+":", commands...))
+		opening = "Then, on "
+	}
+	return steps
 }
 
 // expandCommands expands a procedure's commands into script blocks, starting a new block after each written

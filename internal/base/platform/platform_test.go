@@ -165,6 +165,19 @@ func TestCommandsHaveNoUnfilledPlaceholders(t *testing.T) {
 	}
 }
 
+func TestProcedureHasABlockForEachMachine(t *testing.T) {
+	step, _ := Site{}.expandProcedure(procedure{text: "Do it.", parts: []part{
+		{on: "one node", commands: []string{"first-command"}},
+		{on: "another node", commands: []string{"second-command"}},
+	}}, procedureInput{})
+
+	for _, block := range slices.Concat(step.Commands, Blocks(display.Body("1", step))) {
+		if strings.Contains(block, "first-command") && strings.Contains(block, "second-command") {
+			t.Error(block)
+		}
+	}
+}
+
 func TestK3sRestoreMovesOnlyK3sData(t *testing.T) {
 	for dir, want := range map[string]string{
 		"/data/my k3s/server/db/etcd": `mv '/data/my k3s/server/db' `,

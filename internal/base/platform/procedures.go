@@ -22,8 +22,9 @@ type part struct {
 	// unguarded is true if earlier parts have already ended the old cluster, so that its quorum says nothing.
 	unguarded bool
 
-	// JSON has the commands of all parts in one block, because scripts chain its entries. A heading begins another
-	// block there. The commands of a separate part appear only in the text, because they cannot run in that block.
+	// JSON has the commands of consecutive parts for one machine in one block, because scripts chain its entries. Another
+	// machine gets another block, under a heading that defaults to its name. The commands of a separate part appear only
+	// in the text, because they cannot run in that block.
 	heading  string
 	separate bool
 }
@@ -86,7 +87,7 @@ var rke1Replace = procedure{
 		text:     "remove the node from that file and apply the change.",
 		commands: []string{"rke up"},
 	}, {
-		on: "the same machine", separate: true,
+		on:       "the same machine",
 		text:     "add the node back and apply the change.",
 		commands: []string{"rke up"},
 	}},
@@ -117,7 +118,7 @@ var k0sReplace = procedure{
 		text:     "remove the member.",
 		commands: []string{"k0s etcd leave --peer-address ADDRESS"},
 	}, {
-		on: "the same controller", separate: true,
+		on:       "the same controller",
 		text:     "create a token. Then install the new controller with it.",
 		commands: []string{"k0s token create --role=controller --expiry=1h"},
 	}},
@@ -247,7 +248,7 @@ func rancherReplace(p Platform) procedure {
 			text:     "delete the member's node.",
 			commands: []string{"kubectl delete node NODE"},
 		}, {
-			on:       "the member's server",
+			on:       "the member's server (NOT on a working one)",
 			text:     "put the address of another server in its configuration. Then move the data aside and start it.",
 			commands: slices.Concat(p.Stop, []string{moveDBAside, "systemctl daemon-reload", "systemctl start {unit}"}),
 		}},

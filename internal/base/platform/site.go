@@ -210,10 +210,9 @@ func (s Site) Restore(file string) (_ display.Step, ok bool) {
 // Recover is like Restore, but for rebuilding the cluster from one member's data after the quorum is lost.
 func (s Site) Recover() (_ display.Step, ok bool) { return NativeRecovery(s, 0, Roles{}, nil) }
 
-// Replace is like Restore, for replacing a member while the others have a quorum.
-func (s Site) Replace() (_ display.Step, ok bool) {
-	return s.expandProcedure(s.Name.platform().Replace, procedureInput{})
-}
+// Replace returns the platform's own steps for replacing a member while the others have a quorum, or nil if the generic
+// etcd commands apply.
+func (s Site) Replace() []display.Step { return s.expandToSteps(s.Name.platform().Replace) }
 
 // Do returns a step with the commands for this site. If the platform is unknown, the step's Released field
 // holds the systemd commands, to keep the JSON output backward compatible.

@@ -24,8 +24,8 @@ func TestStepScriptsPassShellcheck(t *testing.T) {
 	var steps []display.Step
 	for _, name := range append(platform.Names(), "") {
 		site := platform.Site{Name: platform.Name(name), DataDir: "/var/lib/it's etcd", WALDir: "/wal"}
-		replace, _ := site.Replace()
-		steps = append(steps, replace, space.ShrinkLearner(learner, site))
+		steps = append(steps, site.Replace()...)
+		steps = append(steps, space.ShrinkLearner(learner, site))
 
 		for _, change := range []hostChange{othersGoOn, replays} {
 			s := newScene(t, all(damagedDatabase, change))

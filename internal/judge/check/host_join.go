@@ -21,8 +21,8 @@ func (s *Situation) joinsByHand(in *inspection) bool {
 
 // joinAsNewMember returns the steps for a member whose data, if it has any, is of no use in this cluster.
 func joinAsNewMember(s *Situation, f Finding) []display.Step {
-	if step, platformReplaces := s.useSite().Replace(); platformReplaces {
-		return []display.Step{step}
+	if own := s.useSite().Replace(); own != nil {
+		return own
 	}
 
 	var id host.Identity

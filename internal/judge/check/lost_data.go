@@ -86,13 +86,13 @@ func recoverData(s *Situation, f Finding) []display.Step {
 	lost := s.countWithoutData()
 	voters, known := s.voters().Get()
 	replace := s.replaceCommand(f.Member)
-	own, platformReplaces := s.site.Replace()
+	own, platformReplaces := s.site.Replace(), platform.Manages(s.site)
 
 	switch {
 	case platformReplaces && cluster.IsTrue(s.Verdict.HasQuorum):
 		s.usedSite = true
-		own.Text = "The other members have a quorum. " + own.Text
-		return []display.Step{own}
+		own[0].Text = "The other members have a quorum. " + own[0].Text
+		return own
 	case cluster.IsTrue(s.Verdict.HasQuorum):
 		return singleStep("The other members have a quorum. Stop this one, move its data aside, and replace it:", s.moveDataAside(f.Member, replace)...)
 	case s.tooManyWithoutData() && lost == 1 && !s.Verdict.Voters.OK: // The log may undercount the voters if the member stopped early.
@@ -106,8 +106,8 @@ func recoverData(s *Situation, f Finding) []display.Step {
 			"Unless the cluster has more than %d members, no quorum is left.", lost, 2*lost))
 	case platformReplaces:
 		s.usedSite = true
-		own.Text = "Keep a copy of its data directory. Start the other members first, and continue once they have a quorum. " + own.Text
-		return append([]display.Step{own}, s.recoverCluster("If there are no others, or they cannot be started, the cluster must be recovered.")...)
+		own[0].Text = "Keep a copy of its data directory. Start the other members first, and continue once they have a quorum. " + own[0].Text
+		return append(own, s.recoverCluster("If there are no others, or they cannot be started, the cluster must be recovered.")...)
 	case cluster.IsFalse(s.Verdict.HasQuorum):
 		return singleStep("Keep a copy of its data directory. No member can be replaced without a quorum, so start the others first. "+
 			"Then move this member's data aside and replace it:", replace)

@@ -94,6 +94,45 @@ func TestFindingsGiveThePlatformsProcedure(t *testing.T) {
 	}
 }
 
+var (
+	namedMachine = regexp.MustCompile(`(?:^|[.)] )(?:Then, o|O)n ([^:,.]+)[:,]`)
+	// These commands need a working control plane, which the machine of a broken member lacks.
+	ofWorkingMachine = regexp.MustCompile(`\b(kubectl|k0s etcd|k0s token|rke|talosctl) `)
+	ofMembersMachine = regexp.MustCompile(`\b(systemctl|crictl|docker|journalctl|dmesg|df|iostat|vmstat|nft|etcdutl|mv|rm) `)
+)
+
+// Every output prints the commands of a step together, and people paste them together.
+func TestNoStepHasTheCommandsOfTwoMachines(t *testing.T) {
+	for _, name := range append(platform.Names(), "") {
+		site := platform.Site{Name: platform.Name(name)}
+		mixed := map[check.ID]display.Step{}
+
+		for _, c := range slices.Concat(cellsOfLogs(site), cellsOfClusters(site), cellsOfHosts(t, site), cellsOfCatalogue(site)) {
+			for _, step := range c.Steps {
+				commands := strings.Join(step.Commands, "\n")
+				namesSeveral := commands != "" && len(namedMachine.FindAllString(step.Text, -1)) > 1
+				needsSeveral := ofWorkingMachine.MatchString(commands) && ofMembersMachine.MatchString(commands)
+				if namesSeveral || needsSeveral || len(step.Parts) > 0 {
+					mixed[c.ID] = step
+				}
+			}
+		}
+
+		for id, step := range mixed {
+			t.Errorf("%s on %q: %s", id, name, step.Text)
+		}
+	}
+}
+
+// cellsOfCatalogue returns the advice for every finding when nothing else is known.
+func cellsOfCatalogue(site platform.Site) (cells []cell) {
+	for _, c := range check.All() {
+		findings := []check.Finding{{ID: c.ID, Source: c.Needs[0]}}
+		cells = append(cells, cellsOf("the catalogue", check.Advise(findings, check.Situation{Config: config.Cluster{Site: site}}))...)
+	}
+	return cells
+}
+
 // ifAddedByHand matches a sentence whose own condition excludes the managed platforms.
 var ifAddedByHand = regexp.MustCompile(`If you have just added the member by hand, [^.]*\.`)
 
@@ -121,8 +160,7 @@ func (c cell) faults(t *testing.T, site platform.Site) (faults []string) {
 		faults = append(faults, "lacks the renewal")
 	}
 
-	own, _ := site.Replace()
-	if c.ID == check.JoinListDiffers && isManaged && !strings.Contains(text, own.Text) && !strings.Contains(text, "-replace-a-member") {
+	if c.ID == check.JoinListDiffers && isManaged && !strings.Contains(text, stepsText(site.Replace())) && !strings.Contains(text, "-replace-a-member") {
 		faults = append(faults, "lacks the replacement")
 	}
 
@@ -167,7 +205,7 @@ func cellsOf(way string, findings []check.Finding) (cells []cell) {
 func cellsOfLogs(site platform.Site) (cells []cell) {
 	view := Of(Healthy, Healthy, Unstarted).CheckedView()
 	for _, c := range check.All() {
-		if !isCrossed(c.ID) || !slices.Contains(c.Needs, check.Log) {
+		if !slices.Contains(c.Needs, check.Log) {
 			continue
 		}
 
@@ -187,9 +225,7 @@ func cellsOfClusters(site platform.Site) (cells []cell) {
 		cells = append(cells, cellsOf(way, view.Findings(config.Cluster{Site: site}, "etcd-monitor ctl", Now))...)
 	}
 	for _, e := range Examples {
-		if isCrossed(e.ID) {
-			add("the members", e.Cluster)
-		}
+		add("the members", e.Cluster)
 	}
 
 	fullLearner := func(a *cluster.Answer, l *cluster.ListedMember) {
@@ -214,7 +250,7 @@ func cellsOfHosts(t *testing.T, site platform.Site) (cells []cell) {
 
 	for _, entry := range check.All() {
 		for _, c := range hostCasesOf(entry.ID) {
-			if c.finds == "" || !isCrossed(entry.ID) {
+			if c.finds == "" {
 				continue
 			}
 

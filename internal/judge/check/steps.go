@@ -56,7 +56,7 @@ func Advise(findings []Finding, s Situation) []Finding {
 			f.Steps = singleStep("Follow the runbook:", RunbookCommand(name))
 		}
 
-		f.Steps = s.withPlatformProcedure(f)
+		f.Steps = oneMachineEach(s.withPlatformProcedure(f))
 		for j := range f.Steps {
 			f.Steps[j].Commands = append([]string{}, f.Steps[j].Commands...)
 		}
@@ -99,12 +99,12 @@ func (s *Situation) letPlatformJoin() []display.Step {
 	look := s.inspectMember(s.site.Title() + " adds members and writes their settings, so do neither by hand. " +
 		"Check that the new member has been started, and that it and the others can reach each other's peer URLs:")
 
-	replace, _ := s.site.Replace()
+	replace := s.site.Replace()
 	if s.LogAlone { // The procedure discards data, so a log earns only a link.
-		replace = display.Do("See " + docs.URL + "platforms.md#" + string(s.site.Name) + "-replace-a-member")
+		replace = singleStep("See " + docs.URL + "platforms.md#" + string(s.site.Name) + "-replace-a-member")
 	}
-	replace.Text = "If it still does not join, and the other members have a quorum, replace it. " + replace.Text
-	return []display.Step{look, replace}
+	replace[0].Text = "If it still does not join, and the other members have a quorum, replace it. " + replace[0].Text
+	return append([]display.Step{look}, replace...)
 }
 
 // lacksQuorum reports whether the cluster is not serving requests, or the given member is cut off from the quorum.
