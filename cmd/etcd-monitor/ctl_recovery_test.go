@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/spf13/cobra"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/etcdutl/v3/etcdutl"
 
@@ -25,9 +26,9 @@ func runEtcdutl() {
 	if filepath.Base(os.Args[0]) != "etcdutl" {
 		return
 	}
-	cmd := etcdutl.NewSnapshotCommand()
+	cmd := &cobra.Command{Use: "etcdutl"}
+	cmd.AddCommand(etcdutl.NewSnapshotCommand())
 	cmd.PersistentFlags().StringP("write-out", "w", "simple", "")
-	cmd.SetArgs(os.Args[2:])
 	if err := cmd.Execute(); err != nil {
 		os.Exit(1)
 	}
@@ -241,6 +242,7 @@ func TestRecoverQuorumFromCrashedOrRunningMember(t *testing.T) {
 			if crashed {
 				s.crash(0)
 				repair += " --data-dir='data of etcd'"
+				revision += 1_000_000_000 // The steps restore its database.
 			}
 			s.crash(1, 2)
 
@@ -307,9 +309,10 @@ func TestRecoverFromBackup(t *testing.T) {
 	s.run(0, "etcd-monitor ctl --endpoints="+s.urls[0]+" snapshot save 'a backup.db' && gzip -k 'a backup.db'")
 	s.run(0, "systemctl stop etcd && cp 'data of etcd/member/snap/db' 'a copy' && rm *.json") // the members are also in the backup
 	repair := "etcd-monitor ctl --endpoints=" + s.urls[0] + " repair quorum --member-data-dir='data of etcd' --snapshot="
+	raised := 1_000_000_000 + revision
 	for command, least := range map[string]int64{
-		repair + "'a backup.db'": revision, repair + "'a copy'": revision,
-		"etcd-monitor ctl snapshot restore 'a backup.db.gz' --data-dir='data of etcd' --kubernetes=yes": 1_000_000_000 + revision,
+		repair + "'a backup.db'": raised, repair + "'a copy' --kubernetes=no": revision,
+		"etcd-monitor ctl snapshot restore 'a backup.db.gz' --data-dir='data of etcd'": raised,
 	} {
 		s.lose(0, 1, 2)
 		printed := s.run(0, command)
@@ -330,7 +333,7 @@ func TestRecoverFromBackup(t *testing.T) {
 			}
 		}
 		s.check(least)
-		if went := strings.Contains(printed, "revisions went back"); went != (least == revision) {
+		if went := strings.Contains(printed, "Then restart every program"); went != (least == revision) {
 			t.Errorf("%s: the warning about revisions is wrong: %s", command, printed)
 		}
 	}

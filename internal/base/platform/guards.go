@@ -31,7 +31,7 @@ func RequireNoExternalWAL(s Site) []string {
 
 // RequireEtcdutl returns a script line that fails unless etcdutl is installed. It belongs before the line that stops etcd.
 func RequireEtcdutl() string {
-	return display.Require("command -v etcdutl >/dev/null", "etcdutl is not in PATH. Install it from a release archive of etcd.")
+	return display.Require("command -v etcdutl >/dev/null", "etcdutl is not in PATH. Install it from a release archive of etcd 3.5.10 or later.")
 }
 
 // Backup describes the backup file that a plan was based on.

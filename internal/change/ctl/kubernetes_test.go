@@ -76,9 +76,9 @@ func TestCensusAndRestoreDetectKubernetesAlike(t *testing.T) {
 
 		var counted census.Census
 		etcdtest.OK(t, json.Unmarshal([]byte(mustCtl(t, "census -w json", file)), &counted))
-		bumped := strings.Contains(mustCtl(t, "snapshot restore", file), "--bump-revision")
-		if k := counted.Kubernetes; bumped != e.is || (k != nil) != e.is || k != nil && strings.Join(k.Prefixes, " ") != e.prefixes {
-			t.Errorf("%s: restore %v, census %+v; want %v with %q", e.name, bumped, k, e.is, e.prefixes)
+		stops := strings.Contains(mustCtl(t, "snapshot restore", file), "Stop all API servers")
+		if k := counted.Kubernetes; stops != e.is || (k != nil) != e.is || k != nil && strings.Join(k.Prefixes, " ") != e.prefixes {
+			t.Errorf("%s: restore %v, census %+v; want %v with %q", e.name, stops, k, e.is, e.prefixes)
 		}
 
 		_, err := client.Delete(t.Context(), "", clientv3.WithPrefix())
@@ -99,7 +99,7 @@ func TestKubernetesIsAssumedIfDetectionFails(t *testing.T) {
 
 	t.Setenv("TMPDIR", file+".gz/none")
 	code, out, errs := runArgs(t, "snapshot", "restore", file+".gz", "--initial-cluster=m=http://127.0.0.1:1")
-	if code != cli.ExitOK || !strings.Contains(out, "--bump-revision") || !strings.Contains(errs, "add --kubernetes=no") {
+	if code != cli.ExitOK || !strings.Contains(out, "Stop all API servers") || !strings.Contains(errs, "belongs to Kubernetes") {
 		t.Errorf("exit code %d\n%s%s", code, out, errs)
 	}
 }

@@ -8,12 +8,14 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/recovery"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -31,6 +33,7 @@ type repairQuorum struct {
 	target                       *target
 	directories, backups         []string
 	use, dataDir, initialCluster string
+	kubernetes                   string
 	out                          scriptDir
 
 	notes []string // lines for the outline, set by plan
@@ -38,7 +41,7 @@ type repairQuorum struct {
 
 func addRepairQuorum(cmd *kingpin.CmdClause, t *target) cli.Action {
 	q := &repairQuorum{target: t}
-	cmd.Flag("data-dir", "Data directory of a member, or a copy of one. Can be repeated.").
+	cmd.Flag("data-dir", "Data directory of a member, or a copy of one. Can be repeated. Those of members on this host are always compared.").
 		PlaceHolder("DIR").StringsVar(&q.directories)
 	cmd.Flag("snapshot", "Backup, or copy of a member's database. Can be repeated.").
 		PlaceHolder("FILE").StringsVar(&q.backups)
@@ -46,6 +49,7 @@ func addRepairQuorum(cmd *kingpin.CmdClause, t *target) cli.Action {
 		PlaceHolder("SOURCE").StringVar(&q.use)
 	dataDir := addDataDirFlag(cmd, "member-data-dir", "Path to etcd's data directory on the members, used in the printed commands.")
 	addInitialClusterFlag(cmd, &q.initialCluster)
+	addKubernetesFlag(cmd, &q.kubernetes)
 	q.out.addFlag(cmd)
 	return func(ctx context.Context, stdout, stderr io.Writer) error {
 		if _, err := t.config(ctx); err != nil {
@@ -70,15 +74,20 @@ func (q *repairQuorum) run(ctx context.Context, site platform.Site, stdout, stde
 		return err
 	}
 
+	withoutBump := q.target.commandWithoutBump("repair quorum")
+	if r.RunsEtcdutl && q.kubernetes != keepRevision {
+		q.notes = append(q.notes, q.target.checkEtcdutl(ctx, withoutBump)...)
+	}
+
 	warnings := shellComment("What would be lost: " + r.Lost)
 	if r.Restore != nil {
-		s := snapshotRestore{target: q.target, file: r.Restore.File, members: r.Restore.Members, dataDir: q.dataDir, kubernetes: "auto"}
+		s := snapshotRestore{target: q.target, file: r.Restore.File, members: r.Restore.Members, dataDir: q.dataDir, kubernetes: q.kubernetes}
 		restore, err := s.plan(ctx, stderr)
 		if err != nil {
 			return err
 		}
 		restore.Guard = r.Restore.Guard
-		restore.Ctl = r.Restore.Ctl
+		restore.Ctl, restore.WithoutBump = r.Restore.Ctl, withoutBump
 
 		steps, err := restore.Steps()
 		if err != nil {
@@ -107,7 +116,10 @@ func (q *repairQuorum) run(ctx context.Context, site platform.Site, stdout, stde
 }
 
 func (q *repairQuorum) plan(ctx context.Context, site platform.Site, stderr io.Writer) (none recovery.Recovery, err error) {
-	request := recovery.Request{Site: site}
+	request := recovery.Request{Site: site, WithoutBump: q.target.commandWithoutBump("repair quorum")}
+	if q.kubernetes != keepRevision {
+		request.RaiseTo = snapshot.BumpAt(time.Now(), 0)
+	}
 	if request.DataDir, err = parseDataDir("--member-data-dir", q.dataDir); err != nil {
 		return none, err
 	}
@@ -130,11 +142,15 @@ func (q *repairQuorum) plan(ctx context.Context, site platform.Site, stderr io.W
 	}
 	defer c.Close()
 
-	request.Facts, request.Files, request.Difference = facts, files.Sources, recovery.NewDifferenceFunc(ctx, c)
-	request.Use, request.Command = q.use, q.commandLine(facts.Ctl(nil))
 	if e := c.Settings().Endpoints; len(e) != 1 || !cluster.SameEndpoint(e[0], config.DefaultEndpoint) {
 		request.Endpoints = e
 	}
+	if !cluster.IsTrue(facts.HasQuorum) {
+		q.addLocalSources(ctx, files, &facts, q.target.local || request.Endpoints == nil)
+	}
+
+	request.Facts, request.Files, request.Difference = facts, files.Sources, recovery.NewDifferenceFunc(ctx, c)
+	request.Use, request.Command = q.use, q.commandLine(facts.Ctl(nil))
 	if m := q.target.ownMember; m != nil {
 		request.Peers = host.PeersInSettings(m)
 	}
@@ -229,6 +245,9 @@ func (q *repairQuorum) commandLine(ctl string) string {
 	if q.initialCluster != "" {
 		add("--initial-cluster", q.initialCluster)
 	}
+	if q.target.Has("kubernetes") {
+		add("--kubernetes", q.kubernetes)
+	}
 	if q.out.given {
 		add("--out", q.out.path)
 	}
@@ -295,6 +314,8 @@ func formatSources(sources []*recovery.Source) string {
 // depends on the kind of source.
 func integrityLabel(s *recovery.Source) string {
 	switch {
+	case s.Unread:
+		return "unknown"
 	case s.Damage != "":
 		return "damaged"
 	case s.Doubt != "":

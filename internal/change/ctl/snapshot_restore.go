@@ -41,9 +41,7 @@ func addSnapshotRestore(cmd *kingpin.CmdClause, t *target) cli.Action {
 	dataDir := addDataDirFlag(cmd, "data-dir", "Path to etcd's data directory on the members.")
 	addInitialClusterFlag(cmd, &s.initialCluster)
 	cmd.Flag("initial-cluster-token", "Token of the new cluster. By default, a new one is generated.").PlaceHolder("TEXT").StringVar(&s.token)
-	cmd.Flag("kubernetes", "Whether Kubernetes uses the cluster: yes, no, or auto to detect this from the keys. "+
-		"Kubernetes clients must be made aware of the restore.").
-		Default("auto").EnumVar(&s.kubernetes, "auto", "yes", "no")
+	addKubernetesFlag(cmd, &s.kubernetes)
 	s.out.addFlag(cmd)
 	return func(ctx context.Context, stdout, stderr io.Writer) error {
 		site, err := t.site(ctx, dataDir, s.file)
@@ -73,6 +71,13 @@ func (s *snapshotRestore) run(ctx context.Context, site platform.Site, stdout, s
 	notes, err := s.checkMembers(ctx, site, r)
 	if err != nil {
 		return err
+	}
+
+	_, isNative := site.Restore(r.File)
+	runsEtcdutl := !isNative || s.target.output == "json"
+	r.WithoutBump = s.target.commandWithoutBump("snapshot restore", display.ShellQuote(s.file))
+	if runsEtcdutl && r.Bump > 0 {
+		notes = append(notes, s.target.checkEtcdutl(ctx, r.WithoutBump)...)
 	}
 
 	// A script written for etcdutl would assume that the restore has happened. It may discard stdout, and the
@@ -230,6 +235,7 @@ func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.
 		File: file, Members: r.Members, Listed: listed, Token: token, DataDir: dataDir, Copied: contents.Copied, UnpackCommand: unpack,
 		TokenIsGiven: s.token != "", PlanID: planID, Size: contents.UnpackedSize(), SHA256: contents.UnpackedSHA256(),
 	}
+	restore.Kubernetes = s.isForKubernetes(contents, stderr)
 	s.planRevision(&restore, contents, time.Now(), stderr)
 	if datadir.Contains(s.file) {
 		if restore.CopyTo, err = datadir.DirOutsideMember(); err != nil {
@@ -265,7 +271,7 @@ func (s *snapshotRestore) planRevision(r *snapshot.Restore, contents snapshot.Co
 	keyspace, err := contents.Keyspace(s.file, os.TempDir())
 
 	switch {
-	case !s.needsRevisionBump(contents, stderr):
+	case s.kubernetes == keepRevision:
 	case s.token != "" && len(r.Members) > 1: // Each member can print its own plan, and all must arrive at the same revision.
 		fmt.Fprint(stderr, shellComment("etcd-monitor: warning: with --initial-cluster-token, the revision rises by only a billion. "+
 			"Omit the flag if the cluster was restored since this backup, or watches will miss writes."))
@@ -300,10 +306,9 @@ func (s *snapshotRestore) checkMembers(ctx context.Context, site platform.Site, 
 	return append(notes, warnings...), err
 }
 
-// needsRevisionBump reports whether the restore must bump the revision, which Kubernetes requires. It returns true if
-// detection fails: an unnecessary bump costs other programs only their history, but without a bump Kubernetes
-// would use stale caches.
-func (s *snapshotRestore) needsRevisionBump(contents snapshot.Contents, stderr io.Writer) bool {
+// isForKubernetes reports whether the steps must stop Kubernetes' API servers. It returns true if detection fails,
+// because those steps do no harm where there are none.
+func (s *snapshotRestore) isForKubernetes(contents snapshot.Contents, stderr io.Writer) bool {
 	if s.kubernetes != "auto" {
 		return s.kubernetes == "yes"
 	}
@@ -311,8 +316,8 @@ func (s *snapshotRestore) needsRevisionBump(contents snapshot.Contents, stderr i
 	found, err := contents.Kubernetes(s.file, os.TempDir())
 	if err != nil {
 		// The warning is a shell comment because the output may be piped to a shell.
-		_, _ = fmt.Fprintf(stderr, "# etcd-monitor: warning: the commands assume that the backup belongs to Kubernetes; "+
-			"if it does not, add --kubernetes=no. Detection failed with %q\n", err.Error())
+		_, _ = fmt.Fprintf(stderr, "# etcd-monitor: warning: the steps assume that the backup belongs to Kubernetes. "+
+			"Detection failed with %q\n", err.Error())
 		return true
 	}
 	return found

@@ -76,7 +76,7 @@ func TestOutWritesThePrintedBlocksOnEveryPlatform(t *testing.T) {
 	file := filepath.Join(savedBackup(t), "a.db")
 
 	block := regexp.MustCompile(`(?ms)^case \$- in.*?^STEP$`)
-	varying := regexp.MustCompile(`\d{8}T[\d.]+Z|--bump-revision \d+|cluster_id=\w+ revision=\d+|"\$([A-Z_]+)"`)
+	varying := regexp.MustCompile(`\d{8}T[\d.]+Z| --out=\S+|--bump-revision \d+|cluster_id=\w+ revision=\d+|"\$([A-Z_]+)"`)
 	blocksIn := func(text string) string {
 		return varying.ReplaceAllString(strings.Join(block.FindAllString(text, -1), "\n"), "$1")
 	}

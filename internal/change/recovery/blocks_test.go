@@ -18,7 +18,7 @@ import (
 // stepsOn returns the steps of each kind of recovery.
 func stepsOn(t *testing.T, site platform.Site) []display.Step {
 	dataDir := cmp.Or(site.DataDir, "/var/lib/it's etcd")
-	on := func(r *Request) { r.Site, r.DataDir = site, dataDir }
+	on := func(r *Request) { r.Site, r.DataDir, r.RaiseTo = site, dataDir, 1 }
 	replays := func(r *Request) {
 		r.Files[0].replay = &host.Replay{LastLog: "0.wal", SHA256: "ab", DropsDatabase: true, Backup: "b.db", BackupSHA256: "cd", Record: []byte{1}}
 	}
@@ -31,7 +31,7 @@ func stepsOn(t *testing.T, site platform.Site) []display.Step {
 	wanted := Plan(given(on, saved(50))).Restore
 	restore := snapshot.Restore{
 		File: "b.db", SHA256: "cd", UnpackCommand: "gzip -dc b.gz", CopyTo: "copies", DataDir: dataDir,
-		Members: wanted.Members, Guard: wanted.Guard, Token: "t", PlanID: "1", Bump: 1,
+		Members: wanted.Members, Guard: wanted.Guard, Token: "t", PlanID: "1", Bump: 1, Kubernetes: true,
 	}
 	if own := restore.PlatformSteps(site, "/b.db"); own != nil {
 		return append(steps, own...)

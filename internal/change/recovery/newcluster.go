@@ -77,7 +77,26 @@ func (p *planner) ownRestore(self backup.Member) snapshot.Restore {
 	return snapshot.Restore{
 		File: p.DataDir + "/member/snap/db", Copied: true, DataDir: p.DataDir,
 		Members: []backup.Member{self}, Token: fmt.Sprintf("recovered-%s-%d", p.chosen.id, *p.chosen.Index),
+		Bump: p.RaiseTo, BumpIsTarget: true, WithoutBump: p.WithoutBump, // The database can change until the member is stopped.
 	}
+}
+
+// raisesRevision reports whether the survivor's step raises the revision.
+func (p *planner) raisesRevision() bool {
+	return p.chosen.method == restoreOwnDatabase && p.RaiseTo > 0
+}
+
+// checkEtcdutlFirst adds a step that checks the survivor's etcdutl, whose own step comes only after the other members
+// have been stopped.
+func (p *planner) checkEtcdutlFirst() {
+	if !p.raisesRevision() {
+		return
+	}
+
+	name := p.chosen.Member
+	p.Steps = append(p.Steps, platform.Manual(name+": tests etcdutl; changes nothing",
+		"Before anything is stopped, make sure on "+name+" that etcdutl can raise the revision.",
+		func(platform.Site) []string { return p.methodPreconditions(p.Site) }))
 }
 
 // stopOthersStep returns the step that stops every member except the chosen one and moves its data aside, so that
@@ -186,7 +205,7 @@ func (p *planner) methodPreconditions(site platform.Site) []string {
 	case forceNew:
 		return platform.RequireForceable(site)
 	case restoreOwnDatabase:
-		return []string{platform.RequireEtcdutl()}
+		return p.ownRestore(backup.Member{}).RequireEtcdutl()
 	default:
 		return nil
 	}

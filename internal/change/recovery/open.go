@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/disk"
@@ -16,7 +17,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
-// Files holds the data directories and backups that the operator specified.
+// Files holds the data directories and backups that a recovery can use.
 type Files struct {
 	Sources []*Source
 
@@ -27,14 +28,9 @@ type Files struct {
 // Open reads every directory and backup in full. It returns an error if this machine cannot read one of them.
 // Damaged data is not an error, but yields a source with Damage set. The caller must close the result.
 func Open(ctx context.Context, site platform.Site, directories, backups []string) (*Files, error) {
-	f := &Files{}
-	if len(directories)+len(backups) == 0 {
-		return f, nil
-	}
-
 	// Ignore a failure here, so that a full disk does not block a recovery that needs no temporary copy. If a
 	// copy is needed, making it reports the error.
-	f.workDir = os.TempDir()
+	f := &Files{workDir: os.TempDir()}
 	if work, done, err := backup.TempDir(f.workDir, "etcd-monitor-recovery"); err == nil {
 		f.workDir, f.cleanup = work, []func(){done}
 	}
@@ -78,6 +74,49 @@ func (f *Files) read(ctx context.Context, site platform.Site, directories, backu
 		}
 	}
 	return ctx.Err()
+}
+
+// AddDirectory adds the data directory of a member on this host, unless it is already a source. It reports whether it
+// has added a readable one. A directory that cannot be read does not block a recovery; see [Files.AddUnread].
+func (f *Files) AddDirectory(site platform.Site) bool {
+	member, _ := os.Stat(filepath.Join(site.DataDir, "member")) // os.SameFile returns false if either Stat fails.
+	isSame := func(s *Source) bool {
+		if s.dir == nil {
+			return false
+		}
+		given, _ := os.Stat(s.dir.Path)
+		return os.SameFile(given, member)
+	}
+	if slices.ContainsFunc(f.Sources, isSame) {
+		return false
+	}
+
+	var s *Source
+	d, err := datadir.ReadWithLog(site.DataDir, site.WALDir, f.workDir)
+	if err == nil {
+		s = directorySource(site.DataDir, &d)
+		err = f.findRepair(s)
+	}
+	if err != nil {
+		f.AddUnread(site.DataDir, err.Error())
+		return false
+	}
+
+	f.Sources = slices.Insert(f.Sources, 0, s) // It is preferred to an equal copy, because it is already in place.
+	return true
+}
+
+// AddUnread adds a data directory that could not be read. It may have the latest data, so another source is then used
+// only if the operator chooses it.
+func (f *Files) AddUnread(name, why string) {
+	if !slices.ContainsFunc(f.Sources, func(s *Source) bool { return s.Name == name }) {
+		f.Sources = append(f.Sources, &Source{Name: name, Kind: DataDirectory, Damage: why, Unread: true, method: unusable})
+	}
+}
+
+// Lists reports whether any source has the member in its member list.
+func (f *Files) Lists(member cluster.ID) bool {
+	return slices.ContainsFunc(f.Sources, func(s *Source) bool { return s.id == member || cluster.FindMember(s.members, member).ID != 0 })
 }
 
 // walDirFor returns the site's --wal-dir if dir is the site's data directory, and "" otherwise.

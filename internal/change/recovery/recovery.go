@@ -35,6 +35,11 @@ type Request struct {
 	Peers []cluster.UnlistedPeer
 	// Command is the command line that repeats this request, without --use.
 	Command string
+
+	// RaiseTo is the revision to which a restore of a member's own database raises it, or 0 to keep the revision.
+	RaiseTo int64
+	// WithoutBump is the command line that repeats this request, but keeps the revision.
+	WithoutBump string
 }
 
 // Recovery is a recovery plan: the available sources, the expected data loss and the steps to run.
@@ -63,6 +68,8 @@ type Recovery struct {
 	// Founder is the name of the member that the others join, or "" if all members start with data.
 	Founder string `json:"-"`
 
+	// RunsEtcdutl is true if the steps for the platform restore a database with etcdutl.
+	RunsEtcdutl bool `json:"-"`
 	// Restore is set if the caller must add the steps that restore a file on all members.
 	Restore *Restore `json:"-"`
 }

@@ -247,6 +247,22 @@ func TestPlanForcesNewClusterOnlyIfSafe(t *testing.T) {
 	}.check(t)
 }
 
+func TestRestoreOfOwnDatabaseRaisesRevision(t *testing.T) {
+	raises := func(r *Request) { r.RaiseTo, r.WithoutBump = 7000, "again --kubernetes=no" }
+	const raised = "--mark-compacted|$last < 7000|again --kubernetes=no|!restart programs"
+	plans{
+		"crashed":   {given(directory(1, 50, crashed), raises), raised},
+		"a learner": {given(directory(3, 50, learner(3)), raises), raised},
+		"declined":  {given(directory(1, 50, crashed)), "!mark-compacted|restart programs"},
+		"forced":    {given(directory(1, 50), raises), "!etcdutl|restart programs"},
+	}.check(t)
+
+	steps := fmt.Sprint(Plan(given(directory(1, 50, crashed), raises)).Steps)
+	if beforeStop, _, _ := strings.Cut(steps, "systemctl stop"); !strings.Contains(beforeStop, "too old") {
+		t.Error("a member is stopped before etcdutl is checked")
+	}
+}
+
 func TestPlanStepsUseCorrectAddressesAndPaths(t *testing.T) {
 	moved := func(r *Request) {
 		r.Members = []backup.Member{{Name: "m3", PeerURLs: []string{"http://new:1"}}, {Name: "m4", PeerURLs: []string{"http://new:2"}}}

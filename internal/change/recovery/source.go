@@ -59,6 +59,8 @@ type Source struct {
 	Damage string  `json:"damage,omitempty"`
 	Doubt  string  `json:"doubt,omitempty"` // why the data may be wrong even though it is readable
 	Chosen bool    `json:"chosen"`
+	// Unread is true if Damage only says why the source could not be examined.
+	Unread bool `json:"-"`
 
 	method       recoveryMethod
 	id           cluster.ID // member ID

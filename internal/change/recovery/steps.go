@@ -44,6 +44,9 @@ func (p *planner) addSteps() {
 		}
 	}
 
+	_, isNative := p.Site.Recover()
+	p.RunsEtcdutl = !isNative && p.chosen.method >= restoreOwnDatabase
+
 	warnings := len(p.Steps)
 	if p.chosen.method == restoreOnAllVoters {
 		p.Restore = &Restore{File: p.chosen.file, Members: p.Voters, Guard: p.guardCommands, Ctl: p.ctlAfterRestore()}
@@ -140,6 +143,7 @@ func (p *planner) rebuildFromSurvivor() {
 	}
 
 	if len(p.members()) != 1 || len(members) > 0 {
+		p.checkEtcdutlFirst()
 		p.Steps = append(p.Steps, p.stopOthersStep())
 	}
 
@@ -237,7 +241,7 @@ func (p *planner) dataCheckStep(ctl, note string) platform.ManualStep {
 	if revision := p.chosen.Revision; revision != nil {
 		text += fmt.Sprintf(": the revision must be at least %d", *revision)
 	}
-	if !p.losesNothing() {
+	if !p.losesNothing() && !p.raisesRevision() {
 		text += ". Then restart programs that watch keys, such as those of Kubernetes, because they may have seen later revisions"
 	}
 

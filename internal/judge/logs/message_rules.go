@@ -112,7 +112,7 @@ var messageRules = []messageRule{
 	{
 		id: check.RestoreFlagsInvalid, phrases: []string{"unknown flag: --bump-revision", "unknown flag: --mark-compacted"},
 		text: "A restore was refused because this program cannot raise the revision. " +
-			"Use etcdutl 3.5.10 or later: without those flags, Kubernetes keeps its outdated caches.",
+			"Use etcdutl 3.5.10 or later: without those flags, programs that watch keys miss new writes.",
 	},
 	{
 		id:   check.RestoreFlagsInvalid,

@@ -35,7 +35,7 @@ var resultDrills = []Drill{{
 	Name:    "the old cluster has the token of the restore",
 	Options: etcdtest.Options{Members: 1},
 	Run: func(s *Site) {
-		const restore = "etcd-monitor ctl snapshot restore --initial-cluster-token=always "
+		const restore = "etcd-monitor ctl snapshot restore --initial-cluster-token=always --kubernetes=no "
 		m1 := s.Machine(1)
 		m1.Run("etcdctl snapshot save b.db", "etcdctl put later value", "etcdctl snapshot save later.db")
 		carryOut(s, m1.Run(restore+"b.db"))

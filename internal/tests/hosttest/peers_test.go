@@ -191,3 +191,41 @@ func TestPlansAreCheckedAgainstHostSettings(t *testing.T) {
 	m.installSystemctl()
 	m.expect("#"+step, 1, "have a leader", "QUORUM_IS_LOST")
 }
+
+// TestRepairQuorumComparesTheDataOnThisHost offers older copies for a member that does not respond.
+func TestRepairQuorumComparesTheDataOnThisHost(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	m := oneOfThree(t, variables)
+	m.Run("etcd-monitor ctl --local snapshot save --no-proof /run/old.db")
+	m.Run("cp -a " + dataDir + " /run/old; ln -s " + dataDir + " /run/link")
+	m.Run("etcd-monitor ctl --local put later yes; etcd-monitor ctl --local get later; pkill -KILL -x elsewhere")
+
+	const (
+		repair = "etcd-monitor ctl --local repair quorum"
+		backup = " --snapshot=/run/old.db"
+		own    = "used:  " + dataDir + " "
+	)
+	etcdtest.Eventually(t, time.Minute, "the quorum is lost", func() bool { _, code := m.Try(repair); return code == 0 })
+	m.expect(repair+backup, 0, "used:  node-a ", "!  data directory  ")
+	m.Run("pkill -STOP -x etcd")
+	m.expect(repair+backup, 0, own)
+	m.Run("pkill -CONT -x etcd")
+	m.stop()
+
+	for _, sources := range []string{"", backup, " --data-dir=/run/old", " --data-dir=" + dataDir} {
+		m.expect(repair+sources, 0, own)
+	}
+	m.expect(repair+" --data-dir=/run/link", 0, "used:  /run/link ", "!"+dataDir+"  ")
+	m.expect("etcd-monitor ctl --endpoints=127.0.0.1:1 repair quorum"+backup, 0, own)
+	m.expect(repair+backup+" --use=/run/old.db", 0, "used:  /run/old.db ", "Not used, although it has later data")
+
+	m.Run("cd " + dataDir + "/member; rm -r wal; ln -s wal wal") // Permissions would not stop root.
+	m.expect(repair+backup, 1, "may contain newer data", "--use=/run/old.db")
+	m.expect(repair+backup+" --use=/run/old.db", 0, "used:  /run/old.db ")
+
+	for _, wiped := range []string{"/member/*", "/member", ""} {
+		m.Run("rm -r " + dataDir + wiped)
+		m.expect(repair+backup, 0, "used:  /run/old.db ")
+	}
+}

@@ -27,11 +27,15 @@ type Restore struct {
 	Token   string
 	DataDir string // etcd's data directory, without a trailing slash
 	// Bump is added to the backup's revision. Unless it is 0, the older revisions are marked as compacted.
-	// Watching clients, such as Kubernetes components, then notice that the data was rolled back.
+	// Watching clients then notice that the data was rolled back.
 	Bump int64
 	// BumpIsTarget is true if the backup's revision is unknown. Bump is then the revision to reach, and each member
 	// works out the difference.
 	BumpIsTarget bool
+	// WithoutBump is the command that prints this plan without Bump, for an etcdutl that is too old.
+	WithoutBump string
+	// Kubernetes is true if the steps must also stop and start its API servers.
+	Kubernetes bool
 	// Revision and Keys describe the restored data, for the last step. They are 0 and nil if they are unknown.
 	Revision int64
 	Keys     *int
@@ -213,9 +217,10 @@ func (r Restore) prepareStep(i int) platform.ManualStep {
 		}
 
 		now := append(r.stagingCommands(quotedNameAndPeers(m)), "touch "+r.readyFile())
-		later := append(r.tryEtcdutl(), platform.Call("echo", lowSpaceMessage))
+		later := []string{r.statusCommand(), platform.Call("echo", lowSpaceMessage)}
 		return r.onMachine(
 			opening,
+			r.RequireEtcdutl(),
 			commands,
 			r.rememberDir(),
 			[]string{r.measureBackup(), r.cleanupCommand(), platform.CreateDataDir(site, r.DataDir), r.requireRoom()},
@@ -230,21 +235,21 @@ func (r Restore) switchOverSteps() []platform.ManualStep {
 	stop := "On the machine of every member above, stop etcd, move any old data away, and put the restored data in its place."
 	start := "On every machine with restored data, start etcd once all have done the steps before. "
 	var pods []string
-	if r.Bump > 0 {
+	switch {
+	case r.Kubernetes:
 		pods = append(pods, "kube-apiserver")
 		stop = "A new installation of Kubernetes needs the certificates and keys of the old one (kubeadm: /etc/kubernetes/pki), " +
 			"and its encryption configuration if it had one: the backup has none of them. Stop all API servers of Kubernetes. " + stop
 		start += "Then start the API servers, and restart controllers, schedulers and kubelets."
-	} else {
-		start += "Then restart programs that watch keys, in case revisions went back. " +
-			"If you cannot, take the steps of ctl snapshot restore with --kubernetes=yes instead, which raise the revision."
+	case r.Bump == 0:
+		start += "Then " + restartWatchers + "."
 	}
 
 	stops, starts := "stops etcd", "starts etcd"
 	switch {
-	case r.Bump > 0 && r.StopsAPIServer:
+	case r.Kubernetes && r.StopsAPIServer:
 		stops, starts = "stops etcd and the API server", "starts etcd and the API server"
-	case r.Bump > 0:
+	case r.Kubernetes:
 		stops, starts = "after you have stopped the API servers, stops etcd", "starts etcd; you then start the API servers"
 	}
 

@@ -1,10 +1,15 @@
 package snapshot
 
 import (
+	"bytes"
+	"context"
 	"fmt"
+	"os/exec"
 	"strconv"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/datadir"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
@@ -40,6 +45,39 @@ func (r Restore) bumpAmount() string {
 	read := "fields=$(" + r.statusCommand() + ") && fields=${fields#*, } && last=${fields%%,*}"
 	subtract := fmt.Sprintf("echo $(($last < %[1]d ? %[1]d - $last : %[2]d))", r.Bump, FixedBump)
 	return `"$(` + read + " && " + subtract + `)"`
+}
+
+// restartWatchers is the price of a restore that does not raise the revision.
+const restartWatchers = "restart every program that watches keys, or it will miss new writes without any error"
+
+// TooOld says what to do about an etcdutl that lacks --bump-revision, which came with 3.5.10. The text follows an
+// article. withoutBump is [Restore.WithoutBump].
+func TooOld(withoutBump string) string {
+	return "etcdutl on this machine is too old to raise the revision. Install 3.5.10 or later. " +
+		"Or use another plan on all machines, and afterwards " + restartWatchers + ". To print that plan: " + withoutBump
+}
+
+// RequireEtcdutl returns the script lines that fail unless the machine's etcdutl can perform the restore. They belong
+// before any line that stops etcd.
+func (r Restore) RequireEtcdutl() []string {
+	lines := []string{platform.RequireEtcdutl()}
+	if r.Bump > 0 {
+		lines = append(lines, display.Require("etcdutl help snapshot restore 2>&1 | grep -q mark-compacted", "The "+TooOld(r.WithoutBump)))
+	}
+	return lines
+}
+
+// EtcdutlIsTooOld reports whether the etcdutl in PATH would fail [Restore.RequireEtcdutl]. It returns false if there is
+// none that answers, which the steps report on the machines that need one.
+func EtcdutlIsTooOld(ctx context.Context) bool {
+	const timeout = 5 * time.Second
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+
+	cmd := exec.CommandContext(ctx, "etcdutl", "help", "snapshot", "restore")
+	cmd.WaitDelay = time.Second // It may be a wrapper whose child keeps the output open.
+	help, err := cmd.CombinedOutput()
+	return err == nil && !bytes.Contains(help, []byte("mark-compacted"))
 }
 
 // Keyspace summarises the keys in a backup. A packed backup, or the database of a running member, is first copied

@@ -57,16 +57,6 @@ func (r Restore) statusCommand() string {
 	return platform.Call("etcdutl", "snapshot", "status", r.File)
 }
 
-// tryEtcdutl returns read-only shell lines that check whether this machine's etcdutl can perform the restore.
-func (r Restore) tryEtcdutl() []string {
-	lines := []string{r.statusCommand()}
-	if r.Bump > 0 {
-		help := platform.Call("etcdutl", "help", "snapshot", "restore")
-		lines = append(lines, display.Require(help+" 2>&1 | grep -q mark-compacted", "This version of etcdutl is too old."))
-	}
-	return lines
-}
-
 // guardedWrite wraps commands that write the database to file in a free-space check and cleanup on failure. If a
 // running member uses the same disk, the check also reserves space for that member, but never more than the
 // restore will need anyway.

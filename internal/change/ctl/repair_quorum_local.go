@@ -1,0 +1,80 @@
+package ctl
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io/fs"
+	"path/filepath"
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/recovery"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/local"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+)
+
+// addLocalSources adds the data directories of the cluster's members on this host to the sources. The steps replace
+// those directories, so a plan that had not compared them could put older data in their place.
+//
+// isLocal is true if the command is about the member on this host, whichever cluster the other sources belong to.
+func (q *repairQuorum) addLocalSources(ctx context.Context, files *recovery.Files, facts *ops.Facts, isLocal bool) {
+	var own []*host.Member
+	if isLocal {
+		own = []*host.Member{q.target.localMembers[facts.Cluster], q.target.ownMember}
+	}
+
+	for _, m := range slices.Concat(own, q.target.directories.members) {
+		if m == nil || m.Foreign {
+			continue
+		}
+
+		local.ReadMemberList(ctx, m)
+		stored := m.Data.Stored.Or(host.Stored{})
+		isListed := stored.ID != 0 && (cluster.FindMember(facts.List, stored.ID).ID != 0 || files.Lists(stored.ID))
+		if (isListed || slices.Contains(own, m)) && !hasResponded(m, facts) {
+			q.addDirectoryOf(m, files)
+		}
+	}
+}
+
+// hasResponded reports whether a member is already a source, as a running member.
+func hasResponded(m *host.Member, facts *ops.Facts) bool {
+	stored, isIdentified := m.Data.Stored.Get()
+	return m.Process != nil && slices.ContainsFunc(facts.Members, func(seen cluster.Member) bool {
+		if isIdentified {
+			return seen.Status != nil && seen.ID == stored.ID
+		}
+		return seen.Status != nil && seen.Label == m.Name()
+	})
+}
+
+func (q *repairQuorum) addDirectoryOf(m *host.Member, files *recovery.Files) {
+	switch dir := m.Site.DataDir; {
+	case dir == "":
+		files.AddUnread(cmp.Or(m.Data.Name, "of "+m.Name()), cmp.Or(m.Data.Unchecked, "its path on this host is unknown"))
+	case m.Data.NotMounted != "":
+		files.AddUnread(dir, m.Data.NotMounted+" is not mounted")
+	case isWiped(filepath.Join(dir, "member")) && isWiped(m.Site.WALDir):
+	case files.AddDirectory(m.Site):
+		q.directories = append(q.directories, dir) // The commands that we print may lack --local.
+	}
+}
+
+// isWiped reports whether dir is known to contain no file.
+func isWiped(dir string) bool {
+	if dir == "" {
+		return true
+	}
+
+	wiped := true
+	_ = filepath.WalkDir(dir, func(_ string, entry fs.DirEntry, err error) error { // The function returns no error.
+		if errors.Is(err, fs.ErrNotExist) || err == nil && entry.IsDir() {
+			return nil
+		}
+		wiped = false
+		return fs.SkipAll
+	})
+	return wiped
+}
