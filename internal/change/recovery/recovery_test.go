@@ -249,7 +249,7 @@ func TestPlanForcesNewClusterOnlyIfSafe(t *testing.T) {
 
 func TestRestoreOfOwnDatabaseRaisesRevision(t *testing.T) {
 	raises := func(r *Request) { r.RaiseTo, r.WithoutBump = 7000, "again --kubernetes=no" }
-	const raised = "--mark-compacted|$last < 7000|again --kubernetes=no|!restart programs"
+	const raised = "--mark-compacted|last < 7000|again --kubernetes=no|!restart programs"
 	plans{
 		"crashed":   {given(directory(1, 50, crashed), raises), raised},
 		"a learner": {given(directory(3, 50, learner(3)), raises), raised},

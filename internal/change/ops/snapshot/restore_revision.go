@@ -43,7 +43,7 @@ func (r Restore) bumpAmount() string {
 	}
 
 	read := "fields=$(" + r.statusCommand() + ") && fields=${fields#*, } && last=${fields%%,*}"
-	subtract := fmt.Sprintf("echo $(($last < %[1]d ? %[1]d - $last : %[2]d))", r.Bump, FixedBump)
+	subtract := fmt.Sprintf("echo $((last < %[1]d ? %[1]d - ${last:?} : %[2]d))", r.Bump, FixedBump)
 	return `"$(` + read + " && " + subtract + `)"`
 }
 
