@@ -51,6 +51,9 @@ func (r *renderAlertmanager) run(ctx context.Context, stdout, stderr io.Writer) 
 	if err != nil {
 		return err
 	}
+	if err := checkInlineSecrets(c, r.out); err != nil {
+		return err
+	}
 
 	exporter, err := exporterURL(c)
 	if err != nil {

@@ -80,6 +80,9 @@ func (r *renderAll) bundle(ctx context.Context, stderr io.Writer) (b bundle.Bund
 	if b.Config, err = r.settings.loadWithRoutes(ctx, stderr, "prometheus", "alerts", "alertmanager"); err != nil {
 		return b, err
 	}
+	if err := checkInlineSecrets(b.Config, b.Path(bundle.AlertmanagerDir)); err != nil {
+		return b, err
+	}
 	r.settings.Print(stderr, config.NativeLimitNotes(b.Config))
 
 	configFile, err := filepath.Abs(r.settings.file)

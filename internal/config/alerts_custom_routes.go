@@ -15,6 +15,15 @@ type CustomRoutes struct {
 	Top *yaml.Node
 	// Defined has the names of the file's receivers, and Used those of the receivers that its routes lead to.
 	Defined, Used []string
+	// Secrets lists the secrets that stand in the file itself.
+	Secrets []InlineSecret
+}
+
+// An InlineSecret says where a secret stands in the custom routes, and what to write instead.
+type InlineSecret struct {
+	Problem
+	// IsWebhookURL is true if the value is a webhook's URL, which Alertmanager treats as a secret whatever it is.
+	IsWebhookURL bool
 }
 
 // CustomRoutesFile returns the name of the file with the site's own routes, or "" if there is none.

@@ -22,6 +22,7 @@ var supportedKeysText string
 type valueType struct {
 	name     string
 	isSecret bool
+	fileKey  string // the key that reads the value from a file instead, if any
 }
 
 var supportedKeys = sync.OnceValue(func() map[string]valueType {
@@ -29,6 +30,17 @@ var supportedKeys = sync.OnceValue(func() map[string]valueType {
 	for line := range strings.Lines(supportedKeysText) {
 		words := strings.Fields(line)
 		all[words[0]] = valueType{name: words[1], isSecret: slices.Contains(words[2:], "secret")}
+	}
+
+	for schema, t := range all {
+		fileSchema := schema + "_file"
+		if header, isHeader := strings.CutSuffix(schema, "secrets[]"); isHeader {
+			fileSchema = header + "files"
+		}
+		if _, exists := all[fileSchema]; exists {
+			t.fileKey = fileSchema[strings.LastIndex(fileSchema, ".")+1:]
+			all[schema] = t
+		}
 	}
 	return all
 })

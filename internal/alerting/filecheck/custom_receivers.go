@@ -110,8 +110,7 @@ func (c *routesChecker) isGlobal(integration, setting string) bool {
 
 func (c *routesChecker) checkReceiverValue(n *yaml.Node, path, key string) {
 	if c.types[n].isSecret && n.Value != "" || hasPassword(n.Value) {
-		c.suspects.addProblem(n, path, "is a secret, and becomes readable by all users in the rendered files: "+
-			"put it into a file on the Alertmanager host, or restrict their directory")
+		c.noteSecret(n, path, key)
 	}
 
 	if !isTemplate(n, key) {
@@ -120,6 +119,18 @@ func (c *routesChecker) checkReceiverValue(n *yaml.Node, path, key string) {
 	if _, err := texttemplate.New("").Funcs(texttemplate.FuncMap(template.DefaultFuncs)).Parse(n.Value); err != nil {
 		c.addProblem(n, path, "is not a valid template: %s", trimTemplateError(err))
 	}
+}
+
+// noteSecret records an inline secret, with the key that reads it from a file.
+func (c *routesChecker) noteSecret(n *yaml.Node, path, key string) {
+	advice := "Alertmanager has no _file form for it"
+	if fileKey := c.types[n].fileKey; fileKey != "" {
+		advice = "put it into a file on the Alertmanager host, and name that in " + fileKey
+	}
+
+	found := checker{file: c.file}
+	found.addProblem(n, path, "is a secret: %s", advice)
+	c.Secrets = append(c.Secrets, config.InlineSecret{Problem: found.problems[0], IsWebhookURL: key == "url" && !hasPassword(n.Value)})
 }
 
 func hasPassword(address string) bool {

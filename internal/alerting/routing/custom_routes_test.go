@@ -291,12 +291,9 @@ func TestWarningsAboutCustomRoutes(t *testing.T) {
 		{routes: "time_intervals: [{name: a, time_intervals: [{weekdays: ['saturday:sunday']}]}]", want: "0.25 refuses"},
 		{routes: "receivers: [{name: webhook, slack_configs: [{}]}]", want: "also gets EtcdMonitorWatchdog"},
 		{routes: "receivers: [{name: email, slack_configs: [{api_url_file: hidden}]}]", want: "use an absolute path"},
-		{routes: "receivers: [{name: email, slack_configs: [{http_config: {proxy_url: 'http://a:hidden@b'}}]}]", want: "proxy_url: is a secret"},
 		{routes: dba, want: "routes.yml:2:13: receivers[0]: has no effect"},
 		{routes: "receivers: [{name: slack, " + hook + "}]", want: "alerts.slack.enabled: the receiver slack"},
 		{routes: "receivers: [{name: email}]", want: "has no integration"},
-		{routes: "receivers: [{name: email, webhook_configs: [{url: 'https://a/hidden'}]}]", want: "routes.yml:1:51: receivers[0].webhook_configs[0].url: is a secret"},
-		{routes: "receivers: [{name: email, slack_configs: [{http_config: {basic_auth: {password: hidden}}}]}]", want: "basic_auth.password: is a secret"},
 		{routes: `receivers: [{name: email, slack_configs: [{text: '{{ template "etcd.titel" . }}'}]}]`, want: `"etcd.titel" not defined`},
 		{routes: `receivers: [{name: email, slack_configs: [{text: '{{ template "etcd.title" . }}'}]}]`},
 	} {

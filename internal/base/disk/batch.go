@@ -32,6 +32,8 @@ type File struct {
 
 	IgnoreUmask    bool
 	BreakHardLinks bool // other names of the file keep the old content
+	// ForDirectoryOwner makes [Batch.Recreate] give the file to the user who has been given its directory.
+	ForDirectoryOwner bool
 }
 
 // Recreate adds a file whose path is relative to root. It inherits nothing from the file or symbolic link that
@@ -44,6 +46,11 @@ func (b *Batch) Recreate(root *os.Root, f File) error {
 	}
 
 	b.changes = append(b.changes, change{path: path, apply: d.publish})
+	if f.ForDirectoryOwner {
+		if err := d.giveToOwnerOf(filepath.Dir(path)); err != nil {
+			return writeError(path, err)
+		}
+	}
 	return writeError(path, writeDurably(d.file, f.Text, 0))
 }
 

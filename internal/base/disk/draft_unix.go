@@ -57,3 +57,28 @@ func (d *draft) inheritAccess(target fs.FileInfo) bool {
 
 	return modeErr == nil && ownerErr == nil && aclSize <= 0
 }
+
+// giveToOwnerOf gives root's draft to the owner of a directory, unless that user could have created the directory
+// unasked, as in /tmp.
+func (d *draft) giveToOwnerOf(directory string) error {
+	var owner unix.Stat_t
+	if err := unix.Stat(directory, &owner); err != nil || os.Geteuid() != 0 || owner.Uid == 0 {
+		return err
+	}
+
+	for above, last := owner, uint64(0); above.Ino != last; {
+		last, directory = above.Ino, directory+"/.."
+		if err := unix.Stat(directory, &above); err != nil {
+			return err
+		}
+
+		if above.Uid == owner.Uid {
+			continue
+		}
+		if above.Uid != 0 || above.Mode&0o022 != 0 {
+			return nil
+		}
+		break
+	}
+	return d.file.Chown(int(owner.Uid), int(owner.Gid))
+}

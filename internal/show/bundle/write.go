@@ -33,8 +33,8 @@ func Write(dir string, files []File) error {
 		}
 
 		// The file is recreated so that no other process can hold a secret open from before its permissions
-		// were restricted.
-		if err := batch.Recreate(root, disk.File{Path: file.Name, Text: file.Text, Mode: mode}); err != nil {
+		// were restricted. Alertmanager can still read it if its user owns the directory.
+		if err := batch.Recreate(root, disk.File{Path: file.Name, Text: file.Text, Mode: mode, ForDirectoryOwner: file.Secret}); err != nil {
 			return err
 		}
 	}

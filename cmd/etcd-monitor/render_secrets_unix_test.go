@@ -1,0 +1,86 @@
+//go:build unix
+
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+)
+
+// openDirectory returns a directory that all users can enter, unlike those of t.TempDir.
+func openDirectory(t *testing.T) string {
+	t.Helper()
+	dir := t.TempDir()
+	etcdtest.OK(t, os.Chmod(filepath.Dir(dir), 0o755))
+	etcdtest.OK(t, os.Chmod(dir, 0o755))
+	if isClosedToOthers(filepath.Dir(filepath.Dir(dir))) {
+		t.Skip("the temporary directory is private")
+	}
+	return dir
+}
+
+func TestRenderNeverExposesTheSecretsOfCustomRoutes(t *testing.T) {
+	for _, c := range []struct {
+		integration string
+		mode        os.FileMode
+		refusal     string // "" if it is rendered anywhere
+	}{
+		{integration: "pagerduty_configs: [{routing_key: hunter2}]", mode: 0o600, refusal: "routing_key_file"},
+		{integration: "slack_configs: [{api_url: 'https://a/hunter2'}]", mode: 0o644, refusal: "api_url_file"},
+		{integration: "webhook_configs: [{url: 'https://a/hunter2'}]", mode: 0o640, refusal: "url_file"},
+		{integration: "webhook_configs: [{url: 'https://a:hunter2@b'}]", mode: 0o644, refusal: "url_file"},
+		{integration: "webhook_configs: [{url_file: /u, http_config: {basic_auth: {password: hunter2}}}]", mode: 0o600, refusal: "password_file"},
+		{integration: "webhook_configs: [{url_file: /u, http_config: {http_headers: {Key: {secrets: [hunter2]}}}}]", mode: 0o600, refusal: "in files"},
+		{integration: "webhook_configs: [{url_file: /u, http_config: {proxy_url: 'http://a:hunter2@b'}}]", mode: 0o600, refusal: "no _file form"},
+		{integration: "webhook_configs: [{url: 'http://localhost:5001/'}]", mode: 0o644},
+		{integration: "pagerduty_configs: [{routing_key_file: /key}] # was hunter2", mode: 0o600},
+	} {
+		dir := openDirectory(t)
+		write(t, filepath.Join(dir, "monitor.yml"), "alerts: {custom_routes_file: routes.yml}")
+		write(t, filepath.Join(dir, "routes.yml"), "routes: [{receiver: dba}]\nreceivers:\n- name: dba\n  "+c.integration)
+		etcdtest.OK(t, os.Chmod(filepath.Join(dir, "routes.yml"), c.mode))
+		site, out := "--config.file="+filepath.Join(dir, "monitor.yml"), openDirectory(t)
+
+		for _, command := range [][]string{{"all", "--out=" + out}, {"alertmanager", "--out=" + filepath.Join(out, "new")}, {"alertmanager"}} {
+			code, stdout, stderr := runCommand(t, slices.Concat([]string{"render"}, command, []string{site})...)
+			shown := fmt.Sprint(filesIn(t, out), stdout, stderr)
+			if (code == 0) != (c.refusal == "") || !strings.Contains(stderr, c.refusal) || strings.Contains(shown, "hunter2") {
+				t.Errorf("%s: render %s exits with %d: %s", c.integration, command, code, stderr)
+			}
+		}
+
+		etcdtest.OK(t, os.MkdirAll(filepath.Join(out, "alertmanager"), 0o750))
+		etcdtest.OK(t, os.Chmod(filepath.Join(out, "alertmanager"), 0o750))
+		if code, _, stderr := runCommand(t, "render", "all", "--out="+out, site); code != 0 {
+			t.Errorf("%s: refused in a closed directory: %s", c.integration, stderr)
+		}
+	}
+}
+
+func TestRenderLeavesSecretsWithAlertmanagersUser(t *testing.T) {
+	if os.Geteuid() != 0 {
+		t.Skip("only root can give a file away")
+	}
+	const alertmanager = 1234
+
+	for parentMode, want := range map[os.FileMode]uint32{0o755: alertmanager, 0o777: 0} {
+		file, out := filepath.Join(t.TempDir(), "monitor.yml"), t.TempDir()
+		write(t, file, "alerts: {slack: {enabled: true, webhook_url: 'https://chat.example/hunter2'}}")
+		etcdtest.OK(t, os.Mkdir(filepath.Join(out, "secrets"), 0o700))
+		etcdtest.OK(t, os.Chown(filepath.Join(out, "secrets"), alertmanager, alertmanager))
+		etcdtest.OK(t, os.Chmod(out, parentMode))
+
+		_, _, stderr := runCommand(t, "render", "alertmanager", "--config.file="+file, "--out="+out)
+		info, err := os.Stat(filepath.Join(out, "secrets", "slack_url"))
+		if err != nil || info.Sys().(*syscall.Stat_t).Uid != want || info.Mode() != 0o600 {
+			t.Errorf("below a directory with mode %o: %+v, %v: %s", parentMode, info, err, stderr)
+		}
+	}
+}
