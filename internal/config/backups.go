@@ -2,6 +2,7 @@ package config
 
 import (
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -39,13 +40,45 @@ func (d *document) backups(path string) Backups {
 	case all == "":
 		return Backups{Store: d.objectStore()} // the ctl command needs Store for s3:// addresses in its arguments
 	case d.hasClusterList() && IsObjectAddress(all):
-		location = strings.TrimSuffix(all, "/") + "/" + get[string](d, path+".name")
+		location = strings.TrimSuffix(all, "/") + "/" + d.backupSubdirectory(path)
 	case d.hasClusterList():
-		location = filepath.Join(all, get[string](d, path+".name"))
+		location = filepath.Join(all, d.backupSubdirectory(path))
 	default:
 		location = all
 	}
 	return Backups{Place: location, Store: d.objectStore(), Watched: get[bool](d, "features.backup_monitoring"), Proven: get[bool](d, "backup.verify")}
+}
+
+// backupSubdirectory returns the subdirectory of backup.directory for the cluster at path, and records a problem
+// if the cluster's name gives it none of its own. A slash in the name separates directories.
+func (d *document) backupSubdirectory(path string) string {
+	name := get[string](d, path+".name")
+	subdirectory := subdirectoryFor(name)
+	refuse := func(why string) {
+		d.fail(d.settings[path+".name"].origin, path+".name",
+			"the name %s cannot be a subdirectory of backup.directory, because %s: set backups for this cluster, or rename it", Quote(name), why)
+	}
+
+	switch {
+	case name == "": // already reported
+	case subdirectory == "" || slices.Contains(strings.Split(filepath.ToSlash(name), "/"), ".."):
+		refuse("it leads to another directory")
+	case strings.ContainsAny(name, "*?["):
+		refuse("it would be read as a pattern")
+	case name != subdirectory:
+		for _, other := range d.clusterPaths() {
+			otherName := get[string](d, other+".name")
+			if otherName != name && subdirectoryFor(otherName) == subdirectory && d.filename(other+".backups") == "" {
+				refuse("that of " + Quote(otherName) + " is the same")
+			}
+		}
+	}
+	return subdirectory
+}
+
+// subdirectoryFor returns a cluster's name as a clean, relative path with slashes.
+func subdirectoryFor(name string) string {
+	return strings.TrimPrefix(filepath.ToSlash(filepath.Clean("/"+strings.TrimLeft(name, "/"))), "/")
 }
 
 // applyBackupMaxAge copies backup.max_age to the snapshot_max_age_seconds threshold. The two keys are

@@ -3,6 +3,7 @@ package config
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
@@ -32,6 +33,29 @@ func TestBackupLocationIsResolvedPerCluster(t *testing.T) {
 		for i, c := range f.Clusters() {
 			if c.Backups != want[i] {
 				t.Errorf("%s: %+v, want %+v", text, c.Backups, want[i])
+			}
+		}
+	}
+}
+
+func TestEachClusterHasItsOwnBackupDirectory(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "c.yml")
+	for name, want := range map[string]string{ // "" if the name is refused
+		"billing/orders": "billing/orders", "billing-orders": "billing-orders", "/eu/orders": "eu/orders", "east/old": "east/old",
+		"../orders": "", "a/../../orders": "", "a/../b": "", ".": "", "/": "", "east/": "", "./east": "", "e*": "",
+	} {
+		for _, directory := range []string{"/c", "s3://etcd/all"} {
+			text := "clusters: [{name: '" + name + "', endpoints: ['a:1']}, {name: east, endpoints: ['a:2']}]\nbackup: {directory: '" + directory + "'}"
+			if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+				t.Fatal(err)
+			}
+
+			f, _, err := Load(file, Overrides{})
+			switch {
+			case err != nil && (want != "" || !strings.Contains(err.Error(), "clusters[0].name")):
+				t.Errorf("%s: %v", name, err)
+			case err == nil && f.Clusters()[0].Backups.Place != directory+"/"+want, err == nil && want == "":
+				t.Errorf("%s is saved in %s", name, f.Clusters()[0].Backups.Place)
 			}
 		}
 	}
