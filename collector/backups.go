@@ -18,7 +18,7 @@ var (
 		"Size of the newest backup.", "cluster")
 	snapshotsIgnored = gauge("etcd_monitor_snapshots_left_out",
 		"Number of files in the backup location that do not count as backups of the cluster. "+
-			"The reason is no_backup, incomplete, damaged, not_searched, link, unreadable, other_cluster, other_name or other_history. "+
+			"The reason is no_backup, incomplete, damaged, doubtful, not_searched, link, unreadable, other_cluster, other_name or other_history. "+
 			"A reason has a series only if it applies to at least one file.", "cluster", "reason")
 	snapshotsUnread = gauge("etcd_monitor_snapshots_unread",
 		"Number of files in the backup location whose content is unknown and which are therefore judged by name and size. "+

@@ -97,6 +97,7 @@ var withoutMishapRow = map[string]string{
 	"member update":    "it differs from member add only in its steps",
 	"repair corrupt":   "it differs from repair nospace only in its steps",
 	"repair quorum":    "it only prints commands",
+	"snapshot remove":  "it removes files as snapshot save --keep does",
 }
 
 // mishapColumn is something that goes wrong while a command runs.

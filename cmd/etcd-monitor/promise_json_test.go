@@ -96,6 +96,7 @@ var jsonCommands = []jsonCommand{
 	{name: "snapshot restore", args: "$FILE", ours: map[string]string{}},
 	{name: "census", args: "$FILE", ours: census.Census{}},
 	{name: "census", args: "--live=1s", ours: census.Live{}},
+	{name: "snapshot remove", args: "$FILE", ours: savedRecord{}},
 
 	{name: "compaction", args: "--dry-run", ours: ctl.Outcome{}},
 	{name: "defrag", args: "--dry-run --allow-outage", ours: ctl.Outcome{}},

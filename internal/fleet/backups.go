@@ -11,6 +11,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
@@ -52,6 +53,7 @@ func (m *monitor) monitorBackups(ctx context.Context, wg *sync.WaitGroup, check 
 		owner = backupOwner(v, owner)
 		if cfg.Backups.Place != "" {
 			owner.Configured = m.clusterNames()
+			owner.Homes = lists.Map(cfg.Endpoints, func(endpoint string) backup.Home { return backup.HomeOf(endpoint, nil) })
 		}
 
 		checkCtx, cancel := context.WithCancel(ctx)
@@ -168,7 +170,7 @@ func (m *monitor) logBackups(place string, current *Backups) {
 	}
 	for _, g := range changedGroups(current.LeftOut, last.LeftOut) {
 		level := slog.LevelInfo
-		if current.Count == 0 || g.First.Reason.Foreign() {
+		if current.Count == 0 || g.First.Reason.Misleading() {
 			level = slog.LevelWarn
 		}
 		log.Log(context.Background(), level, "some files are not counted as backups",

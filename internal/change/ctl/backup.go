@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/alecthomas/kingpin/v2"
 
@@ -47,7 +48,7 @@ func (b *backupFlags) snapshotOptions(c config.Cluster, skipTest bool, stderr io
 // temporary file, which done removes.
 func (b *backupFlags) localFile(ctx context.Context, file string) (local string, done func(), err error) {
 	if !config.IsObjectAddress(file) {
-		return file, func() {}, nil
+		return file, func() {}, checkLocalPath(file)
 	}
 	directory, done, err := snapshot.TempDir(b.workDir)
 	if err != nil {
@@ -97,13 +98,21 @@ func (b *backupFlags) read(ctx context.Context, file string, stderr io.Writer, u
 func (t *target) backendOf(ctx context.Context, file string) (backup.Backend, string, error) {
 	if !config.IsObjectAddress(file) {
 		backend, name := backup.Of(file)
-		return backend, name, nil
+		return backend, name, checkLocalPath(file)
 	}
 	c, err := t.configuredCluster(ctx)
 	if err != nil {
 		return nil, "", err
 	}
 	return objectstore.Of(file, c.Backups.Store)
+}
+
+// checkLocalPath returns an error if what is taken for a path is the address of some other store, such as gs://bucket.
+func checkLocalPath(file string) error {
+	if strings.Contains(file, "://") {
+		return cli.UsageError(fmt.Errorf("%s is not a path: for any object store, write s3://bucket/prefix and set backup.s3.endpoint or AWS_ENDPOINT_URL", config.Masked(file)))
+	}
+	return nil
 }
 
 // download copies a backup from an object store into directory and returns the path of the copy.

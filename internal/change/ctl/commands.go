@@ -65,6 +65,10 @@ func commands() []command {
 			example: "etcd-monitor ctl snapshot check /backups/east.db",
 		},
 		{
+			name: "snapshot remove", help: snapshotRemoveHelp, add: addSnapshotRemove, offline: true,
+			example: "etcd-monitor ctl snapshot remove s3://bucket/etcd/before-upgrade.db",
+		},
+		{
 			name: "snapshot status", help: snapshotStatusHelp, add: addSnapshotStatus, offline: true, formats: []string{"table", "fields"},
 			example: "etcd-monitor ctl snapshot status /backups/east.db -w table",
 		},

@@ -24,7 +24,7 @@ func TestFindCommand(t *testing.T) {
 // Unknown subcommands are errors: etcdctl would print a help text and exit with 0.
 func TestUnknownSubcommandIsRejected(t *testing.T) {
 	for args, want := range map[string]string{
-		"member lst": "did you mean member list?", "mem remov 1": "", "snapshot list": "use one of save, check, status, diff, restore", "endpoint --cluster=true stats": "did you mean endpoint status?",
+		"member lst": "did you mean member list?", "mem remov 1": "", "snapshot list": "use one of save, check, remove, status, diff, restore", "endpoint --cluster=true stats": "did you mean endpoint status?",
 		"endpoint h": "use one of", "repair space": "did you mean repair nospace?", "cluster-health": "use endpoint health --cluster",
 		"endpoint": "", "endpoint --cluster health": "", "member help": "", "lease keep-alive 1": "", "get member": "", "nonsense": "", "completion bash": "", "-- member": "",
 	} {

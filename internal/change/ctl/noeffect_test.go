@@ -33,6 +33,7 @@ var commandSamples = map[string]struct{ args, reads string }{
 	"unlock":           {"--dry-run", "dry-run yes"},
 	"snapshot save":    {"b.db --no-proof", "keep work-dir min-free leave-room no-proof census command-timeout"},
 	"snapshot check":   {"a.db", "work-dir min-free no-record"},
+	"snapshot remove":  {"missing.db", ""},
 	"snapshot status":  {"a.db", "work-dir min-free"},
 	"snapshot diff":    {"a.db a.db", "work-dir min-free keys prefix"},
 	"snapshot restore": {"a.db", "data-dir initial-cluster initial-cluster-token kubernetes out config.file cluster platform local"},

@@ -82,8 +82,8 @@ func (l *backupLab) foreignFiles() {
 		l.ok("census", file)
 		l.ok("snapshot", "check", file)
 		l.expect(cli.ExitOK, []string{"snapshot", "save", "--no-proof", file}, file+".json was left alone")
-		l.save("--keep=1")
-		l.wantBackups(1, 0)
+		l.ok("snapshot", "remove", file)
+		l.wantBackups(0, 0)
 
 		if got, err := os.ReadFile(file + ".json"); err != nil || string(got) != text {
 			l.t.Errorf("%q has become %q, %v", text, got, err)
@@ -93,7 +93,7 @@ func (l *backupLab) foreignFiles() {
 
 func (l *backupLab) steppedClock() {
 	for _, busy := range []bool{false, true} {
-		l.editRecord(l.save(), func(r *backup.Record) { r.TakenAt = r.TakenAt.AddDate(1, 0, 0) })
+		l.editRecord(l.save("--keep=1"), func(r *backup.Record) { r.TakenAt = r.TakenAt.AddDate(1, 0, 0) })
 		if busy {
 			l.put("/clock", "stepped")
 		}
@@ -106,7 +106,7 @@ func (l *backupLab) steppedClock() {
 
 	// The clock is behind for one backup, and is then corrected.
 	before := l.save("--keep=1")
-	l.editRecord(before, func(r *backup.Record) { r.TakenAt = r.TakenAt.Add(time.Hour) })
+	l.editRecord(before, func(r *backup.Record) { r.TakenAt, r.Job.Keep = r.TakenAt.Add(time.Hour), 2 })
 	if last := l.wantBackups(1, 0).Last; last.After(time.Now()) {
 		l.t.Errorf("a backup at %s would hide that backups have stopped", last)
 	}
@@ -135,10 +135,10 @@ func (l *backupLab) movedLocation() {
 
 	shop := "{name: shop, endpoints: ['" + strings.TrimPrefix(l.endpoints, "--endpoints=") + "']}"
 	single, list := "etcd: "+shop, "clusters: ["+shop+"]"
-	save(list)
-	save(list)
+	save(list, "--keep=2")
+	save(list, "--keep=2")
 	save(single, l.dir+"/archive/")
-	save(single)
+	save(single, "--keep=1")
 
 	for _, args := range [][]string{{"--keep=1"}, {"--keep=1", l.dir}} {
 		said := save(single, args...)
@@ -152,8 +152,8 @@ func (l *backupLab) movedLocation() {
 	save(single, "--keep=2")
 	l.wantBackups(5, 0)
 
-	save(list, "--keep=1")
-	l.wantBackups(4, 0)
+	save(list, "--keep=2")
+	l.wantBackups(5, 0)
 }
 
 func (l *backupLab) leftovers() {

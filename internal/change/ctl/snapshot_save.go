@@ -48,8 +48,8 @@ func addSnapshotSave(cmd *kingpin.CmdClause, t *target) cli.Action {
 		"If you give a directory, the file is named after the cluster and the time. "+
 		"Use - to write to standard output, which skips the test restore. "+
 		"Default: the directory set by the backups configuration key.").StringVar(&s.file)
-	cmd.Flag("keep", "After saving, keep only this many of the cluster's most recent backups in the directory. "+
-		"Only backups created by ctl are deleted.").PlaceHolder("N").IntVar(&s.keep)
+	cmd.Flag("keep", "After saving, keep only this many of this job's most recent backups in the directory. "+
+		"Backups that were saved without --keep, or with another value, stay.").PlaceHolder("N").IntVar(&s.keep)
 	s.backupFlags = addBackupFlags(cmd, t, "Directory for the test restore, which needs as much space as the backup. "+
 		"Default: the backup's directory, or the system's temporary directory if the backup is in an object store.")
 	cmd.Flag("leave-room", "Save nothing unless the disk still has room afterwards for etcd's log and for a defragmentation of the largest database.").
@@ -71,7 +71,7 @@ func (s *snapshotSave) run(ctx context.Context, stdout, stderr io.Writer) error 
 		defer cancel()
 	}
 	o := s.snapshotOptions(c, s.skipTest, stderr)
-	o.LeaveRoom, o.Salvage = s.leaveRoom, true
+	o.LeaveRoom, o.Salvage, o.Keep = s.leaveRoom, true, s.keep
 
 	if s.file == "-" && s.keep != 0 {
 		return cli.UsageError(errors.New("--keep requires FILE to be a directory"))
@@ -178,7 +178,7 @@ func (s *snapshotSave) save(ctx context.Context, o snapshot.Options, stdout io.W
 	if err != nil || s.keep == 0 {
 		return r, err
 	}
-	removed, err := snapshot.Keep(ctx, backend, backup.Found{Name: name, Record: r}, s.keep, o.Notice)
+	removed, err := snapshot.Keep(ctx, backend, backup.Found{Name: name, Record: r}, s.target.ctlForBackup(o.Cluster, s.file), o.Notice)
 	for _, name := range removed {
 		o.Notice(snapshot.Removed(backend, name))
 	}
@@ -188,7 +188,7 @@ func (s *snapshotSave) save(ctx context.Context, o snapshot.Options, stdout io.W
 // destination returns the backend and name under which the backup will be saved. If the FILE argument is a
 // directory, the name is generated from the cluster name and the time, and named is true. An object store
 // address counts as a directory unless it ends in .db. A local path with a trailing slash is created as a
-// directory, but its parents are not.
+// directory, as [backup.MakeDirectory] describes.
 func (s *snapshotSave) destination(c config.Cluster) (backend backup.Backend, name string, named bool, err error) {
 	name = snapshot.Name(c.Name, time.Now())
 	if config.IsObjectAddress(s.file) {
@@ -203,8 +203,11 @@ func (s *snapshotSave) destination(c config.Cluster) (backend backup.Backend, na
 		return backend, name, named, err
 	}
 
+	if err := checkLocalPath(s.file); err != nil {
+		return nil, "", false, err
+	}
 	if strings.HasSuffix(filepath.ToSlash(s.file), "/") {
-		err := os.Mkdir(s.file, 0o755)
+		err := backup.MakeDirectory(s.file, c.Name)
 		if err == nil {
 			s.newDirectory = s.file
 		} else if !errors.Is(err, fs.ErrExist) {

@@ -49,7 +49,7 @@ func newStoreLab(t *testing.T) storeLab {
 	l := storeLab{endpoint: c.Member(0).ClientURL()}
 	for range 2 {
 		etcdtest.Eventually(t, time.Minute, "a backup", func() bool {
-			_, err := l.snapshot(t.Context(), t, server.URL, "save", "--no-proof", "s3://etcd/east/")
+			_, err := l.snapshot(t.Context(), t, server.URL, "save", "--no-proof", "--keep=2", "s3://etcd/east/")
 			return err == nil
 		})
 	}

@@ -89,7 +89,14 @@ func (u *undeleteCommand) listBackups(ctx context.Context) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	state, err := new(backup.Finder).Scan(ctx, backend, backup.Owner{Name: settings.Name, ID: u.facts.MainCluster.String()})
+
+	owner := backup.Owner{Name: settings.Name, ID: u.facts.MainCluster.String()}
+	for i := range u.facts.Members { // The revision tells the backups after a restore from copies of old ones.
+		if status := u.facts.Members[i].Status; status != nil {
+			owner.Revision = max(owner.Revision, status.Revision.Or(0))
+		}
+	}
+	state, err := new(backup.Finder).Scan(ctx, backend, owner)
 	if err != nil {
 		return nil, err
 	}

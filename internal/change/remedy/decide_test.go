@@ -148,8 +148,6 @@ func TestDecideProposesOrBlocksRemedies(t *testing.T) {
 		{"no backups", "fragmentation", healthy(3, fragmented, func(v *fleet.View) { v.Backups = nil }), whole + " | no backups are configured, and this action cannot be undone"},
 		{"backups cannot be read", "fragmentation", healthy(3, fragmented, func(v *fleet.View) { v.Backups = &fleet.Backups{} }), whole + " | the backups cannot be read, and this action cannot be undone"},
 		{"an old backup", "fragmentation", healthy(3, fragmented, func(v *fleet.View) { v.Backups.Proven = noon.Add(-48 * time.Hour) }), whole + " | no backup from the last 26h has passed a test restore, and this action cannot be undone"},
-		{"only a doubtful backup", "fragmentation", healthy(3, fragmented, backupsWithDoubts("the CORRUPT alarm is active")), whole + " | the data in all tested backups from the last 26h may be wrong, and this action cannot be undone"},
-		{"a doubtful and a sound backup", "fragmentation", healthy(3, fragmented, backupsWithDoubts("the CORRUPT alarm is active", "")), whole},
 
 		{"a fast leader", "slow_leader", healthy(3), ""},
 		{"a slow leader", "slow_leader", healthy(3, slow(1)), "move_leader m1"},
@@ -203,17 +201,4 @@ func equal(a, b []string) bool {
 	slices.Sort(a)
 	slices.Sort(b)
 	return slices.Equal(a, b)
-}
-
-// backupsWithDoubts adds a recent tested backup for each doubt, besides sound ones that are too old or untested.
-func backupsWithDoubts(doubts ...string) func(*fleet.View) {
-	return func(v *fleet.View) {
-		v.Backups.All = []backup.Found{
-			{Record: backup.Record{TakenAt: noon.Add(-48 * time.Hour), ProvenAt: noon}},
-			{Record: backup.Record{TakenAt: noon}},
-		}
-		for _, doubt := range doubts {
-			v.Backups.All = append(v.Backups.All, backup.Found{Record: backup.Record{TakenAt: v.Backups.Proven, ProvenAt: noon, Doubt: doubt}})
-		}
-	}
 }

@@ -182,17 +182,5 @@ func missingBackup(c *Case) string {
 	if c.Now.Sub(b.Proven) > oldest {
 		return fmt.Sprintf("no backup from the last %s has passed a test restore, and this action cannot be undone", config.FormatDuration(oldest))
 	}
-
-	// A test restore cannot show that the member had wrong data.
-	reason := ""
-	for _, f := range b.All {
-		if f.Record.ProvenAt.IsZero() || c.Now.Sub(f.Record.TakenAt) > oldest {
-			continue
-		}
-		if f.Record.Doubt == "" {
-			return ""
-		}
-		reason = fmt.Sprintf("the data in all tested backups from the last %s may be wrong, and this action cannot be undone", config.FormatDuration(oldest))
-	}
-	return reason
+	return ""
 }

@@ -21,12 +21,14 @@ type Record struct {
 	Cluster   string    `json:"cluster,omitempty"`    // name in the configuration
 	ClusterID string    `json:"cluster_id,omitempty"` // hexadecimal
 	Endpoint  string    `json:"endpoint,omitempty"`   // endpoint of the member that was backed up
-	MemberID  string    `json:"member_id,omitempty"`
+	MemberID  string    `json:"member_id,omitempty"`  // hexadecimal ID of that member
 	Version   string    `json:"etcd_version,omitempty"`
 	TakenAt   time.Time `json:"taken_at"`
 	By        string    `json:"by,omitempty"` // user and host that took it
 	Size      int64     `json:"size_bytes"`
 	SHA256    string    `json:"sha256"` // hash of the whole file, as printed by sha256sum
+	// Job is nil for another tool's backup, and in the records of version 1.8.0 and earlier.
+	Job *Job `json:"job,omitempty"`
 	// Tail is the last 32 bytes of the file in hexadecimal. In a snapshot, these bytes are its hash, so a
 	// file with a different tail is not the file that this record describes. Tail is empty in old records.
 	Tail string `json:"tail,omitempty"`

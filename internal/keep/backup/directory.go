@@ -68,6 +68,21 @@ func Of(file string) (Directory, string) {
 	return Directory{root: filepath.Dir(file)}, filepath.Base(file)
 }
 
+// MakeDirectory is like os.Mkdir, for the directory of a cluster's backups. If the path ends with the cluster's
+// name, it also creates the parents that a slash in that name stands for. Any other parent must exist, because
+// its volume may not be mounted.
+func MakeDirectory(directory, cluster string) error {
+	directory = filepath.Clean(directory)
+	name := strings.Trim(filepath.ToSlash(filepath.Clean(cluster)), "/")
+
+	if strings.Contains(name, "/") && strings.HasSuffix("/"+filepath.ToSlash(directory), "/"+name) {
+		if err := MakeDirectory(filepath.Dir(directory), filepath.Dir(name)); err != nil && !errors.Is(err, fs.ErrExist) {
+			return err
+		}
+	}
+	return os.Mkdir(directory, 0o755)
+}
+
 // Path implements [Backend].
 func (d Directory) Path(name string) string { return filepath.Join(d.root, filepath.FromSlash(name)) }
 

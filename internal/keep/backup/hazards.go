@@ -53,7 +53,7 @@ func Hazards(ctx context.Context, backend Backend, files []File) []Hazard {
 	var all []Hazard
 	for _, t := range tools {
 		if names := records[t]; len(names) > 0 && t.hazardText != "" {
-			text := fmt.Sprintf("records that an earlier version of etcd-monitor wrote (%d, such as %s) endanger the backups of %s, which %s",
+			text := fmt.Sprintf("files that seem to be records of etcd-monitor (%d, such as %s) endanger the backups of %s, which %s",
 				len(names), backend.Path(names[0]), t.name, t.hazardText)
 			all = append(all, Hazard{Records: names, Backups: onePerDirectory(backend, names, files), Text: text, tool: t})
 		}

@@ -14,10 +14,14 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// A verdict is the decision on whether a file is a backup. Both fields are zero for a readable backup.
+// A verdict is the decision on whether a file is a backup. Both notes are zero for a readable backup.
 type verdict struct {
 	exclusionNote Note // why the file does not count as a backup
 	readErrorNote Note // why its content is unknown
+
+	// These can expose a copy of an old backup. They are only read from a plain snapshot with no time in its name.
+	revision int64
+	tail     string
 }
 
 func (v verdict) backup() bool { return v.exclusionNote.Reason == "" }
@@ -63,7 +67,13 @@ func classifyContent(ctx context.Context, backend Backend, f File) (verdict, err
 	if _, local := c.(*os.File); !d.isComplete(r, f.Size, local) {
 		return exclude(f, Incomplete, "it is truncated: either it is still being written or the disk was full"), r.err
 	}
-	return verdict{}, r.err
+
+	var v verdict
+	if len(d.Packing) == 0 && f.Size%sectorSize == HashSize && isDatedByFile(f.Name) {
+		v.revision = peekRevision(r)
+		v.tail, _ = Tail(r, f.Size) // r keeps the error
+	}
+	return v, r.err
 }
 
 // classifyWithoutDatabase classifies a file in which no database was found. A file that can only be read with a

@@ -24,6 +24,7 @@ const (
 	NoBackup     Reason = "no_backup"     // its content or its name shows that it is something else
 	Incomplete   Reason = "incomplete"    // it is still being written or is truncated
 	Damaged      Reason = "damaged"       // a test has shown that it cannot be restored
+	Doubtful     Reason = "doubtful"      // its record says that the member's data may have been wrong
 	NotSearched  Reason = "not_searched"  // it is hidden, or too deep in subdirectories
 	Link         Reason = "link"          // it is a link to a file that was already listed
 	Unreadable   Reason = "unreadable"    // it could not be read, and its name is not that of a backup
@@ -34,6 +35,9 @@ const (
 
 // Foreign reports whether the reason is that a backup belongs to another cluster.
 func (r Reason) Foreign() bool { return r == OtherCluster || r == OtherName || r == OtherHistory }
+
+// Misleading reports whether a file that is left out for this reason looks like a good backup, unlike a log.
+func (r Reason) Misleading() bool { return r == Doubtful || r.Foreign() }
 
 // Reasons why a file could not be read.
 const (

@@ -3,6 +3,7 @@ package backup
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -19,18 +20,40 @@ type Owner struct {
 	Seen     time.Time
 	// Configured lists the names of all configured clusters.
 	Configured []string
+	// Homes has the result of [HomeOf] for each configured endpoint.
+	Homes []Home
 }
 
 // clockMargin is the tolerance when a backup's time is compared with Owner.Seen. It allows for clock skew and
 // for the time that a backup takes.
 const clockMargin = time.Minute
 
-// partition separates the cluster's own backups from those that evidently belong to another cluster. A backup
-// without a record is assumed to belong to the cluster, as configured.
+// partition separates the cluster's own backups from those that are doubtful or evidently belong to another
+// cluster. A backup without a record is assumed to belong to the cluster, as configured.
 func (o Owner) partition(all []Found) (own []Found, others []Note) {
-	byTime := slices.Clone(all)
-	slices.SortStableFunc(byTime, func(a, b Found) int { return Compare(a.Record, b.Record) })
+	left := slices.Clone(all)
+	slices.SortStableFunc(left, func(a, b Found) int { return Compare(a.Record, b.Record) })
 
+	// Each step sees only what the earlier ones have left, so that an excluded backup excludes no other.
+	for _, exclude := range []func(byTime []Found) []Note{o.foreign, doubtful, o.twins, o.behind, otherHistories} {
+		notes := exclude(left)
+		others = append(others, notes...)
+		left = without(left, notes)
+	}
+	return without(all, others), others
+}
+
+// without returns the backups that no note is about.
+func without(backups []Found, notes []Note) []Found {
+	noted := map[string]bool{}
+	for _, n := range notes {
+		noted[n.File] = true
+	}
+	return slices.DeleteFunc(slices.Clone(backups), func(f Found) bool { return noted[f.Name] })
+}
+
+// foreign returns the backups whose place or record rules out that they are the cluster's.
+func (o Owner) foreign(byTime []Found) (notes []Note) {
 	var first *Record // the oldest record with the current cluster name
 	for i := range byTime {
 		if r := &byTime[i].Record; r.Cluster != "" && r.Cluster == o.Name && !knownAndDifferent(o.ID, r.ClusterID) && !o.isAheadOfCluster(*r) {
@@ -39,32 +62,110 @@ func (o Owner) partition(all []Found) (own []Found, others []Note) {
 		}
 	}
 
-	foreign := map[string]Note{}
-	var numbered []Found // the backups whose time and revision can be compared
 	for _, f := range byTime {
-		reason, text := o.foreignReason(f.Record, first)
-		if reason != "" {
-			foreign[f.Name] = Note{File: f.Name, Reason: reason, Text: text}
-		} else if f.Record.Revision > 0 && !f.Record.ClockStepped {
-			numbered = append(numbered, f)
+		if reason, text := o.foreignReason(f, first); reason != "" {
+			notes = append(notes, Note{File: f.Name, Reason: reason, Text: text})
 		}
 	}
-	for _, n := range outOfSequence(numbered) {
-		foreign[n.File] = n
-	}
+	return notes
+}
 
-	for _, f := range all {
-		if n, is := foreign[f.Name]; is {
-			others = append(others, n)
-		} else {
-			own = append(own, f)
+func doubtful(byTime []Found) (notes []Note) {
+	for _, f := range byTime {
+		if f.Record.Doubt != "" {
+			notes = append(notes, Note{File: f.Name, Reason: Doubtful, Text: "its data may be wrong: " + f.Record.Doubt})
 		}
 	}
-	return own, others
+	return notes
+}
+
+// twins returns the backups that were saved from another home than the cluster's. That home is only known once a
+// record confirms it, because this process may run in a container, or use other addresses than the job.
+func (o Owner) twins(byTime []Found) (notes []Note) {
+	isScheduled := func(f Found) bool { return f.Record.Job != nil && f.Record.Job.Keep > 0 }
+	fromHere := slices.DeleteFunc(slices.Clone(byTime), func(f Found) bool { return !o.isFromHere(f) })
+
+	for _, f := range byTime {
+		theirs := f.Record.home()
+		if theirs == (Home{}) || o.isFromHere(f) {
+			continue
+		}
+
+		// A backup taken by hand says nothing about where the job runs.
+		i := slices.IndexFunc(fromHere, func(ours Found) bool {
+			return theirs.contradicts(ours.Record.home()) && (isScheduled(ours) || !isScheduled(f))
+		})
+		if i >= 0 {
+			text := fmt.Sprintf("it was saved from %s, not %s: it is from another cluster with the same ID", theirs.label(), fromHere[i].Record.home().label())
+			notes = append(notes, Note{File: f.Name, Reason: OtherCluster, Text: text})
+		}
+	}
+	return notes
+}
+
+// isFromHere reports whether a backup was saved from where this process reaches the cluster.
+func (o Owner) isFromHere(f Found) bool {
+	home := f.Record.home()
+	return home != Home{} && slices.ContainsFunc(o.Homes, func(h Home) bool { return !h.Differs(home) })
+}
+
+// behind returns the backups that seem newer than the one before them, but end at a lower revision, if they may be
+// a copy of an old file or a twin's. A restore has the same effect, but then the cluster is below the earlier
+// revision. Once it has passed that, so does its next backup.
+func (o Owner) behind(byTime []Found) (notes []Note) {
+	var last Found // the latest backup so far whose revision the cluster has reached
+	for _, f := range byTime {
+		isReached := o.Revision == 0 || f.revision() <= o.Revision
+		if f.revision() == 0 || f.Record.ClockStepped || !isReached {
+			continue
+		}
+
+		meaning := o.behindReason(f, last)
+		if meaning == "" {
+			last = f
+			continue
+		}
+		text := fmt.Sprintf("it ends at revision %d, but the backup %s before it ends at %d: %s", f.revision(), last.Name, last.revision(), meaning)
+		notes = append(notes, Note{File: f.Name, Reason: OtherHistory, Text: text})
+	}
+	return notes
+}
+
+// behindReason returns why f is not the successor of last, or "" if it may be.
+func (o Owner) behindReason(f, last Found) string {
+	// A script that saves all members at once may finish them in any order.
+	savedTogether := f.peeked > 0 && last.peeked > 0 && f.Record.TakenAt.Sub(last.Record.TakenAt) < clockMargin
+
+	switch {
+	case f.revision() >= last.revision() || savedTogether:
+		return ""
+	case !f.Record.SavedByUs() && isDatedByFile(f.Name):
+		return "it is probably a copy of an old backup, and only the file's time is new"
+	case f.Record.home().contradicts(last.Record.home()) && !o.isFromHere(f):
+		return fmt.Sprintf("it was saved from %s, not %s, so it is probably from another cluster with the same ID",
+			f.Record.home().label(), last.Record.home().label())
+	}
+	return ""
+}
+
+// otherHistories returns the backups that are out of sequence. Those that we saved are compared only with each
+// other, because the times of the rest are estimates.
+func otherHistories(byTime []Found) []Note {
+	numbered := slices.DeleteFunc(slices.Clone(byTime), func(f Found) bool { return f.Record.Revision == 0 || f.Record.ClockStepped })
+	recorded := slices.DeleteFunc(slices.Clone(numbered), func(f Found) bool { return !f.Record.SavedByUs() })
+	notes := outOfSequence(recorded)
+
+	for _, n := range outOfSequence(without(numbered, notes)) {
+		if !slices.ContainsFunc(recorded, func(f Found) bool { return f.Name == n.File }) {
+			notes = append(notes, n)
+		}
+	}
+	return notes
 }
 
 // foreignReason returns why a backup cannot belong to the cluster, or "" if it may.
-func (o Owner) foreignReason(r Record, first *Record) (Reason, string) {
+func (o Owner) foreignReason(f Found, first *Record) (Reason, string) {
+	r := f.Record
 	if knownAndDifferent(o.ID, r.ClusterID) {
 		return OtherCluster, fmt.Sprintf("its cluster ID is %s, not %s: it is from another cluster, or from before a restore",
 			r.ClusterID, o.ID)
@@ -72,11 +173,26 @@ func (o Owner) foreignReason(r Record, first *Record) (Reason, string) {
 	if why := o.notRenamedReason(r, first); why != "" {
 		return OtherName, fmt.Sprintf("its record has the cluster name %q, not %q, and %s", r.Cluster, o.Name, why)
 	}
+	if name := o.nestedCluster(f.Name); name != "" && r.Cluster != o.Name {
+		return OtherName, fmt.Sprintf("it is in the directory of the cluster %q", name)
+	}
 
 	if o.isAheadOfCluster(r) {
 		return OtherHistory, fmt.Sprintf("it ends at revision %d, which the cluster has not reached: %s", r.Revision, otherHistoryMeaning)
 	}
 	return "", ""
+}
+
+// nestedCluster returns the configured cluster whose directory holds a file, or "". The directory of billing/orders
+// lies in that of billing.
+func (o Owner) nestedCluster(file string) string {
+	for _, name := range o.Configured {
+		below, isNested := strings.CutPrefix(name, o.Name+"/")
+		if isNested && strings.HasPrefix(file, below+"/") {
+			return name
+		}
+	}
+	return ""
 }
 
 const otherHistoryMeaning = "either it is from another cluster with the same ID, or the cluster was restored in between"

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -38,11 +39,11 @@ func originalNames(name string) []string {
 
 // inheritRecords handles backups that were compressed or archived after they were taken: it gives each one
 // the record of its original file, newest backup first. A matching name is not enough: the unpacked content
-// must have the SHA-256 given in the record.
+// must have the SHA-256 given in the record. Only a doubt passes by name, for as long as the content is unknown.
 func (d Directory) inheritRecords(ctx context.Context, findings []scanResult) {
 	var packed []*scanResult
 	for i := range findings {
-		if f := &findings[i]; f.backup() && f.record.Damage == "" && f.record.SHA256 == "" && Stem(f.file.Name) != f.file.Name {
+		if f := &findings[i]; f.backup() && f.record.Damage == "" && !f.record.SavedByUs() && Stem(f.file.Name) != f.file.Name {
 			packed = append(packed, f)
 		}
 	}
@@ -52,16 +53,23 @@ func (d Directory) inheritRecords(ctx context.Context, findings []scanResult) {
 	for _, f := range packed {
 		for _, original := range originalNames(f.file.Name) {
 			r, _, err := readFirst(ctx, locations(d, original))
-			if err != nil || r.SHA256 == "" || r.TakenAt.IsZero() {
+			hasOwnRecord := f.record.SHA256 != "" // A test of the packed file knew nothing of the original.
+			if err != nil || r.SHA256 == "" || r.TakenAt.IsZero() || hasOwnRecord && !r.SavedByUs() {
 				continue
 			}
 
 			if !f.unpacked && time.Since(began) < unpackingBudget {
 				f.contentSHA256, f.unpacked = d.contentHash(ctx, f.file)
 			}
+			if f.contentSHA256 == "" {
+				f.record.Doubt = cmp.Or(f.record.Doubt, r.Doubt)
+			}
 			if f.contentSHA256 == r.SHA256 {
-				r.Size, r.SHA256, r.Tail, r.Replaces = f.file.Size, "", "", nil // these fields describe the original file
-				r.Head = ""
+				r.Size, r.SHA256, r.Tail, r.Head, r.Replaces = f.file.Size, f.record.SHA256, "", "", nil // these fields describe the original file
+				if hasOwnRecord {
+					ClearDamage(&r)
+					r.ProvenAt, r.Keys = f.record.ProvenAt, f.record.Keys
+				}
 				f.record, f.recordErr = r, nil
 				break
 			}

@@ -59,6 +59,7 @@ func TestPromiseScanStillRecognisesOldBackups(t *testing.T) {
 var sample = Record{
 	Cluster: "prod", ClusterID: "cdf818194e3a8c32", Endpoint: "http://127.0.0.1:2379", Version: "3.7.3", TakenAt: time.Unix(1.7e9, 0).UTC(), By: "root@host",
 	Size: 4096, SHA256: strings.Repeat("0", 64), Revision: 7, Keys: 5, ProvenAt: time.Unix(1.7e9, 0).UTC(),
+	MemberID: "8e9e05c52164694d", Job: &Job{Keep: 14, Home: Home{Host: "host", Address: ":2379", Listener: "5d41402abc4b2a76"}},
 	Members: []Member{{Name: "etcd-1", PeerURLs: []string{"http://127.0.0.1:2380"}}},
 }
 

@@ -39,7 +39,12 @@ func (s *State) ProofKnown() bool {
 type Found struct {
 	Name   string // file name
 	Record Record // only TakenAt and Size are set if there is no record file
+
+	peeked int64 // the revision of a file without a record, or 0
 }
+
+// revision returns the last revision in the backup, or 0 if it is unknown.
+func (f Found) revision() int64 { return cmp.Or(f.Record.Revision, f.peeked) }
 
 // Finder finds backups. It caches the result for each file until the file's size or time changes. The zero
 // value is ready to use. A Finder is not safe for concurrent use.
@@ -298,6 +303,30 @@ func (f *Finder) updateCache(findings []scanResult) {
 	f.cache = cache
 }
 
+// recogniseDuplicates gives each copy of a backup that we saved the doubt and the time of the original. A new
+// backup of an idle cluster has the same content too, so the time only changes if the cluster has moved on.
+func recogniseDuplicates(findings []scanResult, of Owner) {
+	originals := map[string]Record{} // by the hash at their end
+	for _, f := range findings {
+		if r := f.record; r.SavedByUs() && r.Tail != "" && r.TakenAt.After(originals[r.Tail].TakenAt) {
+			originals[r.Tail] = r
+		}
+	}
+
+	for i := range findings {
+		r := &findings[i].record
+		original, isDuplicate := originals[cmp.Or(r.Tail, findings[i].tail)]
+		if !isDuplicate || r.SavedByUs() {
+			continue
+		}
+
+		r.Doubt = original.Doubt
+		if original.Revision < of.Revision {
+			r.TakenAt = earlier(r.TakenAt, original.TakenAt)
+		}
+	}
+}
+
 // summarize builds the State of a cluster's backups from the findings of a scan.
 func summarize(findings []scanResult, skipped []Note, of Owner) State {
 	s := State{LeftOut: skipped}
@@ -307,6 +336,8 @@ func summarize(findings []scanResult, skipped []Note, of Owner) State {
 		}
 	}
 
+	recogniseDuplicates(findings, of)
+
 	var all []Found
 	for _, found := range findings {
 		switch {
@@ -315,7 +346,7 @@ func summarize(findings []scanResult, skipped []Note, of Owner) State {
 		case found.record.Damage != "":
 			s.LeftOut = append(s.LeftOut, Note{File: found.file.Name, Reason: Damaged, Text: "it failed a test: " + found.record.Damage})
 		case found.backup():
-			all = append(all, Found{found.file.Name, found.datedRecord()})
+			all = append(all, Found{Name: found.file.Name, Record: found.datedRecord(), peeked: found.revision})
 		default:
 			s.LeftOut = append(s.LeftOut, found.exclusionNote)
 		}

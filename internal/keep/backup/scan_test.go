@@ -43,7 +43,7 @@ func TestScanExcludesBackupsOfOtherClusters(t *testing.T) {
 		"restored, and past the old revision":    {east, []Record{at("east", one, 1, 100), at("east", one, 2, 200), at("east", one, 3, 150), at("east", one, 4, 240)}, "134"},
 		"restored twice":                         {east, []Record{at("east", one, 1, 100), at("east", one, 2, 200), at("east", one, 3, 150), at("east", one, 4, 120)}, "14"},
 		"restored again after a while":           {east, []Record{at("east", one, 1, 7), at("east", one, 2, 22), at("east", one, 3, 13), at("east", one, 4, 33), at("east", one, 5, 16)}, "135"},
-		"restored, and saved by another tool":    {east, []Record{at("", "", 1, 200), at("", "", 2, 210), at("", "", 3, 150), at("", "", 4, 160)}, "34"},
+		"restored, and saved by another tool":    {Owner{Name: "east", Revision: 170, Seen: east.Seen}, []Record{at("", "", 1, 200), at("", "", 2, 210), at("", "", 3, 150), at("", "", 4, 160)}, "34"},
 		"taken after the revision was read":      {Owner{Name: "east", ID: one, Revision: 250, Seen: east.Seen.AddDate(0, -1, 0)}, []Record{at("east", one, 1, 100), at("east", one, 2, 5000)}, "12"},
 	} {
 		dir := At(t.TempDir())

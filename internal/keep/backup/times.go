@@ -33,19 +33,34 @@ var earliestBackupTime = time.Date(2016, 1, 1, 0, 0, 0, 0, time.UTC)
 // contains a different time, because copying resets modification times and some network file systems do not
 // keep them. The result is never later than seen, the time when the file was first seen.
 func TakenAt(f File, seen time.Time) time.Time {
-	named, exact := lastTimeInName(path.Base(f.Name))
-	if directory := path.Base(path.Dir(f.Name)); named.IsZero() && kubesprayDirectory.MatchString(directory) {
-		named, exact = lastTimeInName(directory)
-	}
-
+	named, exact := timeOfName(f.Name)
 	switch {
-	case named.Before(earliestBackupTime):
+	case named.IsZero():
 	case exact && !named.After(seen):
 		return named
 	case !exact && f.Time.Sub(named).Abs() > maxZoneOffset && named.Before(seen.Add(maxZoneOffset)):
 		return earlier(named, seen)
 	}
 	return earlier(f.Time, seen)
+}
+
+// timeOfName returns the time that the path of a backup states, or zero. exact is true if the time zone is known.
+func timeOfName(name string) (named time.Time, exact bool) {
+	named, exact = lastTimeInName(path.Base(name))
+	if directory := path.Base(path.Dir(name)); named.IsZero() && kubesprayDirectory.MatchString(directory) {
+		named, exact = lastTimeInName(directory)
+	}
+
+	if named.Before(earliestBackupTime) {
+		return time.Time{}, false
+	}
+	return named, exact
+}
+
+// isDatedByFile reports whether only the modification time dates a backup, so that a copy would look new.
+func isDatedByFile(name string) bool {
+	named, _ := timeOfName(name)
+	return named.IsZero()
 }
 
 func earlier(a, b time.Time) time.Time {

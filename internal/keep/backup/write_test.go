@@ -164,3 +164,12 @@ func TestNewBackupHasRecordAsSoonAsItAppears(t *testing.T) {
 		}
 	}
 }
+
+func TestMakeDirectoryCreatesOnlyWhatTheNameStandsFor(t *testing.T) {
+	root := t.TempDir()
+	for path, created := range map[string]bool{"eu/billing/orders/": true, "unmounted/eu/billing/orders": false, "billing/orders": false} {
+		if err := MakeDirectory(root+"/"+path, "eu/billing/orders"); (err == nil) != created {
+			t.Errorf("%s: %v", path, err)
+		}
+	}
+}

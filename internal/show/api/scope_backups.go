@@ -45,14 +45,14 @@ func mayHaveFileOf(other, own string, backups backup.State) bool {
 		slices.ContainsFunc(backups.All, func(b backup.Found) bool { return namesOther(b.Name) })
 }
 
-// isNamedAfter reports whether a path has a cluster's name at the start of an element, which may be hidden by a dot.
+// isNamedAfter reports whether a path has a cluster's name at the start of an element, after at most a dot or an underscore.
 // A slash in the name is a dash in a file's name, and separates directories otherwise.
 func isNamedAfter(cluster, path string) bool {
 	prefix := strings.ReplaceAll(cluster, "/", "-") + "-"
 	elements := strings.Split(path, "/")
 	for i := range elements {
 		rest := strings.Join(elements[i:], "-") + "-"
-		if strings.HasPrefix(rest, prefix) || strings.HasPrefix(rest, "."+prefix) {
+		if strings.HasPrefix(rest, prefix) || strings.HasPrefix(rest, "."+prefix) || strings.HasPrefix(rest, "_"+prefix) {
 			return true
 		}
 	}

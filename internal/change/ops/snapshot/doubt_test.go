@@ -58,16 +58,8 @@ func TestSaveAvoidsOrFlagsCorruptMember(t *testing.T) {
 		}
 	}
 
-	at, _ := backup.Of(filepath.Join(dir, "any"))
-	if removed, err := Keep(ctx, at, backup.Found{Record: latest}, 1, notice); len(removed) > 0 || err != nil {
-		t.Errorf("a backup in doubt has replaced %q: %v", removed, err)
-	}
-
 	etcdtest.OK(t, c.Member(0).DropRevisions(ctx, 2))
 	if latest = save("", all[0], all[1]); latest.Endpoint != all[1] {
 		t.Errorf("the backup is from %s, which lacks writes", latest.Endpoint)
-	}
-	if removed, err := Keep(ctx, at, backup.Found{Record: latest}, 2, notice); len(removed) > 0 || err != nil {
-		t.Errorf("backups in doubt were counted, or %q removed: %v", removed, err)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"net"
 	"path"
 	"slices"
@@ -27,60 +28,30 @@ func Name(cluster string, now time.Time) string {
 }
 
 // fileNamePrefix returns the file name prefix of a cluster's backups. It replaces any slashes and backslashes in the
-// cluster name.
+// cluster name, and does not begin with a dot, because hidden files are not counted.
 func fileNamePrefix(cluster string) string {
+	if strings.HasPrefix(cluster, ".") {
+		cluster = "_" + cluster
+	}
 	return strings.NewReplacer("/", "-", `\`, "-").Replace(cluster) + "-"
 }
 
-// Keep deletes all but the newest count backups of the cluster that saved was taken from, and returns the
-// names of the deleted files. It always keeps saved, and the newest backup that passed a test restore. Backups whose data
-// may be wrong are neither counted nor deleted, and nothing is deleted if saved is such a backup.
+// Keep deletes all but the newest backups of the job that has just saved one, and returns the names of the deleted
+// files. The record of saved must have a job, which says how many to keep. Keep never deletes saved, or the newest backup
+// that passed a test restore. A good backup displaces only good ones, and a doubtful one only doubtful ones of its member.
 //
 // Keep considers only files at the top of the backend, because those in a subdirectory may be another job's. They
 // must follow our naming scheme, and their record must match both the cluster's name and its ID. Another cluster
 // can still have the same name and ID, if it was created with the same peer URLs and token. Keep therefore deletes
 // nothing if a newer backup has a lower revision than an older one. It calls notice to explain why backups were left
-// in place.
-func Keep(ctx context.Context, backend backup.Backend, saved backup.Found, count int, notice func(string)) ([]string, error) {
+// in place. ctl is the beginning of a printed command that reaches the backend.
+func Keep(ctx context.Context, backend backup.Backend, saved backup.Found, ctl string, notice func(string)) ([]string, error) {
 	latest := saved.Record
-	if latest.Doubt != "" {
-		notice("no backup was removed, because the new backup's data may be wrong")
-		return nil, nil
-	}
-
-	files, err := backend.List(ctx)
+	all, err := readSeries(ctx, backend, latest.Cluster, notice)
 	if err != nil {
 		return nil, fmt.Errorf("no old backup was removed: %w", err)
 	}
-
-	// A configuration with a list of clusters saves to this subdirectory, so an earlier one may have left backups there.
-	if elsewhere := len(series(files, latest.Cluster+"/", latest.Cluster)); elsewhere > 0 {
-		notice(fmt.Sprintf("--keep neither counts nor removes the %s in %s: unless another job saves there, move or remove them yourself",
-			display.Count(elsewhere, "backup"), backend.Path(latest.Cluster)))
-	}
-
-	var ours []backup.Found
-	others := 0
-	for _, f := range series(files, "", latest.Cluster) {
-		r, err := backup.ReadRecord(ctx, backend, f)
-		switch {
-		case isUnreachable(ctx, err):
-			return nil, fmt.Errorf("no old backup was removed: %w", err)
-		case err != nil && !errors.Is(err, fs.ErrNotExist):
-			notice(f.Name + " was neither counted nor removed, because its record cannot be read: " + err.Error())
-		case err != nil || r.Cluster != latest.Cluster: // The record is missing or belongs to another cluster.
-		case r.ClusterID == "" || r.ClusterID != latest.ClusterID:
-			others++
-		case r.Doubt != "":
-			notice(f.Name + " was neither counted nor removed, because its data may be wrong: remove it yourself when you no longer need it")
-		default:
-			ours = append(ours, backup.Found{Name: f.Name, Record: r})
-		}
-	}
-	if others > 0 {
-		notice(fmt.Sprintf("%d backups were not removed: they belong to another cluster named %q, or predate a restore of this cluster",
-			others, latest.Cluster))
-	}
+	ours := ofSameJob(backend, all, latest, ctl, notice)
 
 	now := time.Now()
 	if doubt := sortNewestFirst(ours, saved, now); doubt != "" {
@@ -96,7 +67,71 @@ func Keep(ctx context.Context, backend backup.Backend, saved backup.Found, count
 			notice("cannot record that the clock has stepped: " + err.Error())
 		}
 	}
-	return removeOldBackups(ctx, backend, ours, saved.Name, count, notice)
+	return removeOldBackups(ctx, backend, ours, saved.Name, latest.Job.Keep, notice)
+}
+
+// ofSameJob returns the backups that latest may displace, and explains why others stay. A record without a job
+// matches every job, unless it is doubtful.
+func ofSameJob(backend backup.Backend, all []backup.Found, latest backup.Record, ctl string, notice func(string)) (ours []backup.Found) {
+	foreign, removable := map[string][]string{}, map[string][]string{} // paths, by what follows "backups" in the notice
+	for _, f := range all {
+		r := f.Record
+		spare := func(group map[string][]string, kind string) {
+			group[kind] = append(group[kind], display.ShellQuote(backend.Path(f.Name)))
+		}
+		sameMember := r.Endpoint == latest.Endpoint && r.MemberID == latest.MemberID
+
+		switch {
+		case r.Job != nil && r.Job.Keep == 0: // Whoever saved it by hand needs no reminder.
+		case r.ClusterID == "" || r.ClusterID != latest.ClusterID:
+			spare(foreign, fmt.Sprintf("of another cluster named %q, or from before a restore of this one", latest.Cluster))
+		case r.Job != nil && r.Job.Differs(latest.Job.Home):
+			spare(foreign, "from another host or address, where a cluster with the same ID may run")
+		case r.Job != nil && r.Job.Keep != latest.Job.Keep:
+			spare(removable, fmt.Sprintf("saved with --keep=%d, by another job or by this one in the past", r.Job.Keep))
+		case r.Doubt != "" && (latest.Doubt == "" || r.Job == nil || !sameMember):
+			spare(removable, "whose data may be wrong")
+		case r.Doubt != "" || latest.Doubt == "":
+			ours = append(ours, f)
+		}
+	}
+
+	// No command that is ready to paste may remove another cluster's backups.
+	for _, kind := range slices.Sorted(maps.Keys(foreign)) {
+		notice(fmt.Sprintf("--keep leaves %s %s, such as %s: see ctl snapshot remove", display.Count(len(foreign[kind]), "backup"), kind, foreign[kind][0]))
+	}
+	for _, kind := range slices.Sorted(maps.Keys(removable)) {
+		notice(fmt.Sprintf("--keep leaves %s %s. If no longer needed, run: %s snapshot remove -- %s",
+			display.Count(len(removable[kind]), "backup"), kind, ctl, strings.Join(removable[kind], " ")))
+	}
+	return ours
+}
+
+// readSeries returns the backups at the top of the backend that have a generated name and a record of the cluster.
+func readSeries(ctx context.Context, backend backup.Backend, cluster string, notice func(string)) (all []backup.Found, err error) {
+	files, err := backend.List(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	// A configuration with a list of clusters saves to this subdirectory, so an earlier one may have left backups there.
+	if elsewhere := len(series(files, cluster+"/", cluster)); elsewhere > 0 {
+		notice(fmt.Sprintf("--keep neither counts nor removes the %s in %s: unless another job saves there, move or remove them yourself",
+			display.Count(elsewhere, "backup"), backend.Path(cluster)))
+	}
+
+	for _, f := range series(files, "", cluster) {
+		r, err := backup.ReadRecord(ctx, backend, f)
+		switch {
+		case isUnreachable(ctx, err):
+			return nil, err
+		case err != nil && !errors.Is(err, fs.ErrNotExist):
+			notice(f.Name + " was neither counted nor removed, because its record cannot be read: " + err.Error())
+		case err == nil && r.Cluster == cluster:
+			all = append(all, backup.Found{Name: f.Name, Record: r})
+		}
+	}
+	return all, nil
 }
 
 // series returns the files in one directory of the backend whose names [Name] has generated for a cluster. The

@@ -40,6 +40,8 @@ type Options struct {
 	// Salvage keeps an untested backup with damaged pages if no member is left to try and it replaces no file.
 	// Its record has Damage.
 	Salvage bool
+	// Keep is the value of --keep, by which [Keep] recognises the backups of a job. 0 means that no job removes this one.
+	Keep int
 	// OnSaved, if not nil, is called with the backup's path after a successful save. With [Upload], the file is
 	// temporary and is deleted afterwards.
 	OnSaved func(file string)
@@ -97,7 +99,7 @@ func Save(ctx context.Context, o Options, file string) (Saved, error) {
 		}
 		defer part.Discard()
 
-		r, err := s.save(ctx, o.Cluster.Name, &spaceCheckingWriter{Writer: part, dir: filepath.Dir(file), minFree: o.MinFree})
+		r, err := s.save(ctx, o, &spaceCheckingWriter{Writer: part, dir: filepath.Dir(file), minFree: o.MinFree})
 		if err != nil {
 			return r, err
 		}
@@ -160,7 +162,7 @@ func (o Options) verify(ctx context.Context, s source, r *backup.Record, part, f
 // discarded: the hash is only checked at the end.
 func Stream(ctx context.Context, o Options, w io.Writer) (backup.Record, error) {
 	return o.trySources(ctx, func(s source) (backup.Record, error) {
-		r, err := s.save(ctx, o.Cluster.Name, w)
+		r, err := s.save(ctx, o, w)
 		if err != nil { // w cannot be rewound to try another member
 			err = writeError{err}
 		}
@@ -220,11 +222,13 @@ func (s source) warnIfChanged(ctx context.Context, notice func(string)) {
 }
 
 // save writes the member's database to w, and checks its hash.
-func (s source) save(ctx context.Context, cluster string, w io.Writer) (backup.Record, error) {
+func (s source) save(ctx context.Context, o Options, w io.Writer) (backup.Record, error) {
 	r := backup.Record{
-		Cluster: cluster, ClusterID: s.status.ClusterID.String(), Endpoint: s.conn.URL, Version: s.status.Version,
-		MemberID: s.status.MemberID.String(), Doubt: s.doubt, TakenAt: now(), By: userAtHost(), Members: s.members, Revision: max(s.revision, s.status.Revision.Or(s.revision)),
+		Cluster: o.Cluster.Name, ClusterID: s.status.ClusterID.String(), Endpoint: s.conn.URL, Version: s.status.Version,
+		Doubt: s.doubt, TakenAt: now(), By: userAtHost(), Members: s.members, Revision: max(s.revision, s.status.Revision.Or(s.revision)),
 	}
+	r.MemberID, r.Job = s.status.MemberID.String(), &backup.Job{Keep: o.Keep, Home: backup.HomeOf(r.Endpoint, r.Members)}
+
 	d := newDigest()
 	err := s.download(ctx, io.MultiWriter(w, d))
 	if err != nil {

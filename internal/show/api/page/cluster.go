@@ -181,7 +181,7 @@ func backupRemarks(b *fleet.Backups) string {
 		fmt.Fprintf(&text, "; %d not read (%s)", g.Count, g.First.Reason)
 	}
 	for _, g := range backup.Groups(b.LeftOut) {
-		if b.Count == 0 || g.First.Reason.Foreign() {
+		if b.Count == 0 || g.First.Reason.Misleading() {
 			fmt.Fprintf(&text, "; %d left out (%s)", g.Count, g.First.Reason)
 		}
 	}
