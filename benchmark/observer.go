@@ -42,7 +42,7 @@ func newObserver(c Config) (*observer, error) {
 	if len(c.Cluster.Endpoints) == 0 {
 		return nil, noEndpointsError(c.Cluster)
 	}
-	looker, err := look.Open(c.Cluster, c.Logger)
+	looker, err := look.Open(observe.Options{Cluster: c.Cluster, Logger: c.Logger})
 	if err != nil {
 		return nil, err
 	}

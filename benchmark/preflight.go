@@ -26,7 +26,7 @@ func (o *observer) preflight(ctx context.Context) error {
 		check := o.budget.beginCheck()
 		seen := o.looker.Once(ctx)
 		round := o.record(ctx, seen.Round)
-		err := checkMembers(&seen, o.c)
+		err := checkMembers(&seen, o.looker.Defragmenting(ctx), o.c)
 		if err == nil {
 			err = o.checkFuse(ctx, check, round)
 		}
@@ -76,9 +76,9 @@ func noEndpointsError(c config.Cluster) error {
 }
 
 // checkMembers fails if the state of the members would distort the result, or keep the run from deleting its keys.
-func checkMembers(seen *look.Look, c Config) error {
+func checkMembers(seen *look.Look, defragmenting []cluster.ID, c Config) error {
 	v := &seen.Verdict
-	if why := cmp.Or(cluster.DescribeDefragmentation(v, seen.Defragmenting), cluster.DescribeDivergence(v, seen.Findings)); why != "" {
+	if why := cmp.Or(cluster.DescribeDefragmentation(v, defragmenting), cluster.DescribeDivergence(v, seen.Findings)); why != "" {
 		return errors.New("refusing to start the benchmark: " + why)
 	}
 	if err := checkQuorum(*v, c); err != nil {

@@ -68,6 +68,10 @@ func (c *checkConfig) run(ctx context.Context, stdout, stderr io.Writer) error {
 		return err
 	}
 
+	for _, secret := range inlineSecrets(f) {
+		routeWarnings = append(routeWarnings, config.Warning(secret))
+	}
+
 	routes := explainCustomRoutes(f, !config.HasChannels(f.Alerts()))
 	for _, w := range slices.Concat(loaded.Warnings, routeWarnings, routes.Warnings, checkHistory(ctx, f)) {
 		if w.Key != "" { // A warning without a key applies to the whole file.

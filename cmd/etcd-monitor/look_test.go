@@ -136,11 +136,7 @@ func TestCommandsRecognizeDefragmentationOfTheOnlyMember(t *testing.T) {
 			}
 			c, member := clusterWithOrders(t, o)
 			end := holdInDefragmentation(t, c, member)
-
-			said := &buffer{}
-			save := suite.Command(t, os.Args[0], "ctl", "snapshot", "save", t.TempDir(), "--min-free=0", "--endpoints="+member.Endpoint())
-			save.Env, save.Stderr = []string{"RUN_AS_PROGRAM=1"}, said
-			etcdtest.OK(t, save.Start())
+			awaitBackup := startWaitingBackup(t, member)
 
 			var commands sync.WaitGroup
 			for _, command := range []string{"defrag", "compact", "recover", "benchmark"} {
@@ -150,10 +146,36 @@ func TestCommandsRecognizeDefragmentationOfTheOnlyMember(t *testing.T) {
 			contains(t, report.out, []string{"[defrag_running]"}, []string{"[member_down]"})
 			commands.Wait()
 
-			await(t, "the backup waits", func() bool { return strings.Contains(said.String(), "waiting, because") })
 			end()
-			etcdtest.OK(t, save.Wait())
+			awaitBackup()
 		})
+	}
+}
+
+// TestBackupWithPasswordOutlastsDefragmentation covers a login that has hung for longer than an election may take.
+func TestBackupWithPasswordOutlastsDefragmentation(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	c, member := clusterWithOrders(t, etcdtest.Options{Members: 1, Auth: etcdtest.Auth{RootPassword: "secret"}})
+	end := holdInDefragmentation(t, c, member)
+
+	awaitBackup := startWaitingBackup(t, member, "--user=root:secret")
+	time.AfterFunc(13*time.Second, end)
+	awaitBackup()
+}
+
+// startWaitingBackup returns when the backup of a member waits for its defragmentation.
+func startWaitingBackup(t *testing.T, m *etcdtest.Member, flags ...string) (awaitSuccess func()) {
+	said := &buffer{}
+	save := suite.Command(t, os.Args[0], append([]string{"ctl", "snapshot", "save", t.TempDir(), "--min-free=0", "--endpoints=" + m.Endpoint()}, flags...)...)
+	save.Env, save.Stderr = []string{"RUN_AS_PROGRAM=1"}, said
+	etcdtest.OK(t, save.Start())
+
+	await(t, "the backup waits", func() bool { return strings.Contains(said.String(), "waiting, because") })
+	return func() {
+		if err := save.Wait(); err != nil {
+			t.Errorf("%v: %s", err, said)
+		}
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
@@ -17,17 +18,7 @@ func checkInlineSecrets(c *config.File, dir string) error {
 		return nil
 	}
 
-	// Most webhook URLs are no secret, and Alertmanager 0.25 cannot read one from a file.
-	file := c.CustomRoutesFile()
-	info, err := os.Stat(file)
-	isPublic := err == nil && info.Mode()&0o004 != 0 && !isClosedToOthers(filepath.Dir(file))
-
-	var lines []string
-	for _, secret := range config.CustomRoutesOf(c.Alerts()).Secrets {
-		if !secret.IsWebhookURL || !isPublic {
-			lines = append(lines, secret.Error())
-		}
-	}
+	lines := lists.Map(inlineSecrets(c), config.Problem.Error)
 	if len(lines) == 0 {
 		return nil
 	}
@@ -40,6 +31,21 @@ func checkInlineSecrets(c *config.File, dir string) error {
 	}
 	return fmt.Errorf("%s\nto keep secrets in the routes, first close the directory to all but Alertmanager's group (on Debian, prometheus): "+
 		"install -d -m 750 -g prometheus %s", strings.Join(lines, "\n"), display.ShellQuote(dir))
+}
+
+// inlineSecrets returns the values in the custom routes that other users must not read.
+func inlineSecrets(c *config.File) (secrets []config.Problem) {
+	// Most webhook URLs are no secret, and Alertmanager 0.25 cannot read one from a file.
+	file := c.CustomRoutesFile()
+	info, err := os.Stat(file)
+	isPublic := err == nil && info.Mode()&0o004 != 0 && !isClosedToOthers(filepath.Dir(file))
+
+	for _, secret := range config.CustomRoutesOf(c.Alerts()).Secrets {
+		if !secret.IsWebhookURL || !isPublic {
+			secrets = append(secrets, secret.Problem)
+		}
+	}
+	return secrets
 }
 
 // isClosedToOthers reports whether a directory, which need not exist yet, or one above it keeps other users out.

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -56,6 +57,10 @@ func TestRenderNeverExposesTheSecretsOfCustomRoutes(t *testing.T) {
 			}
 		}
 
+		if _, stdout, stderr := runCommand(t, "check", "config", filepath.Join(dir, "monitor.yml")); !strings.Contains(stdout+stderr, c.refusal) {
+			t.Errorf("%s: check config says %s%s", c.integration, stdout, stderr)
+		}
+
 		etcdtest.OK(t, os.MkdirAll(filepath.Join(out, "alertmanager"), 0o750))
 		etcdtest.OK(t, os.Chmod(filepath.Join(out, "alertmanager"), 0o750))
 		if code, _, stderr := runCommand(t, "render", "all", "--out="+out, site); code != 0 {
@@ -70,17 +75,34 @@ func TestRenderLeavesSecretsWithAlertmanagersUser(t *testing.T) {
 	}
 	const alertmanager = 1234
 
-	for parentMode, want := range map[os.FileMode]uint32{0o755: alertmanager, 0o777: 0} {
+	for name, c := range map[string]struct {
+		owner, group     int
+		mode, parentMode os.FileMode
+		refused          bool
+	}{
+		"given to its user":         {owner: alertmanager, group: alertmanager, mode: 0o600, parentMode: 0o755},
+		"given to its group":        {group: alertmanager, mode: 0o640, parentMode: 0o755},
+		"where a team can write":    {owner: alertmanager, mode: 0o600, parentMode: 0o775},
+		"where everybody can write": {owner: alertmanager, mode: 0o600, parentMode: 0o777, refused: true},
+	} {
 		file, out := filepath.Join(t.TempDir(), "monitor.yml"), t.TempDir()
 		write(t, file, "alerts: {slack: {enabled: true, webhook_url: 'https://chat.example/hunter2'}}")
-		etcdtest.OK(t, os.Mkdir(filepath.Join(out, "secrets"), 0o700))
-		etcdtest.OK(t, os.Chown(filepath.Join(out, "secrets"), alertmanager, alertmanager))
-		etcdtest.OK(t, os.Chmod(out, parentMode))
+		render := []string{"render", "alertmanager", "--config.file=" + file, "--out=" + out}
+		runCommand(t, render...)
 
-		_, _, stderr := runCommand(t, "render", "alertmanager", "--config.file="+file, "--out="+out)
-		info, err := os.Stat(filepath.Join(out, "secrets", "slack_url"))
-		if err != nil || info.Sys().(*syscall.Stat_t).Uid != want || info.Mode() != 0o600 {
-			t.Errorf("below a directory with mode %o: %+v, %v: %s", parentMode, info, err, stderr)
+		secret := filepath.Join(out, "secrets", "slack_url")
+		etcdtest.OK(t, errors.Join(os.Chown(filepath.Dir(secret), c.owner, c.group), os.Chown(secret, c.owner, c.group)))
+		etcdtest.OK(t, errors.Join(os.Chmod(secret, c.mode), os.Chmod(out, c.parentMode)))
+
+		code, _, stderr := runCommand(t, render...)
+		info, err := os.Stat(secret)
+		etcdtest.OK(t, err)
+		now := info.Sys().(*syscall.Stat_t)
+		if int(now.Uid) != c.owner || int(now.Gid) != c.group || info.Mode() != c.mode {
+			t.Errorf("%s: it belongs to %d:%d, with mode %o", name, now.Uid, now.Gid, info.Mode())
+		}
+		if (code != 0) != c.refused || c.refused && !strings.Contains(stderr, "_file form") {
+			t.Errorf("%s: exit code %d: %s", name, code, stderr)
 		}
 	}
 }

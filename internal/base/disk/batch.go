@@ -32,12 +32,15 @@ type File struct {
 
 	IgnoreUmask    bool
 	BreakHardLinks bool // other names of the file keep the old content
-	// ForDirectoryOwner makes [Batch.Recreate] give the file to the user who has been given its directory.
-	ForDirectoryOwner bool
+	// KeepReaders makes [Batch.Recreate] give a private file to the user or group that was given the old one.
+	KeepReaders bool
 }
 
-// Recreate adds a file whose path is relative to root. It inherits nothing from the file or symbolic link that
-// it replaces.
+// ErrReadersLost means that [File.KeepReaders] cannot be honoured.
+var ErrReadersLost = errors.New("its owner and group cannot be kept")
+
+// Recreate adds a file whose path is relative to root. Without KeepReaders, it inherits nothing from the file
+// or symbolic link that it replaces.
 func (b *Batch) Recreate(root *os.Root, f File) error {
 	path := filepath.Join(root.Name(), f.Path)
 	d, err := b.newDraft(root, f.Path, f)
@@ -46,8 +49,8 @@ func (b *Batch) Recreate(root *os.Root, f File) error {
 	}
 
 	b.changes = append(b.changes, change{path: path, apply: d.publish})
-	if f.ForDirectoryOwner {
-		if err := d.giveToOwnerOf(filepath.Dir(path)); err != nil {
+	if f.KeepReaders {
+		if err := d.keepReaders(path); err != nil {
 			return writeError(path, err)
 		}
 	}

@@ -4,8 +4,10 @@ package disk
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -58,27 +60,41 @@ func (d *draft) inheritAccess(target fs.FileInfo) bool {
 	return modeErr == nil && ownerErr == nil && aclSize <= 0
 }
 
-// giveToOwnerOf gives root's draft to the owner of a directory, unless that user could have created the directory
-// unasked, as in /tmp.
-func (d *draft) giveToOwnerOf(directory string) error {
-	var owner unix.Stat_t
-	if err := unix.Stat(directory, &owner); err != nil || os.Geteuid() != 0 || owner.Uid == 0 {
-		return err
-	}
-
-	for above, last := owner, uint64(0); above.Ino != last; {
-		last, directory = above.Ino, directory+"/.."
-		if err := unix.Stat(directory, &above); err != nil {
+// keepReaders lets those read a private draft who were given the file at path, or else its directory. It keeps a
+// group's access only if the file was closed to all others.
+func (d *draft) keepReaders(path string) error {
+	var given unix.Stat_t
+	isFile := unix.Lstat(path, &given) == nil && given.Mode&unix.S_IFMT == unix.S_IFREG
+	forGroup := isFile && given.Mode&0o047 == 0o040
+	if isGiven := isFile && int(given.Uid) != os.Geteuid(); !isGiven && !forGroup {
+		if err := unix.Stat(filepath.Dir(path), &given); err != nil || os.Geteuid() != 0 || given.Uid == 0 {
 			return err
 		}
-
-		if above.Uid == owner.Uid {
-			continue
-		}
-		if above.Uid != 0 || above.Mode&0o022 != 0 {
-			return nil
-		}
-		break
 	}
-	return d.file.Chown(int(owner.Uid), int(owner.Gid))
+
+	if mayBePlanted(filepath.Dir(path)) {
+		return fmt.Errorf("%w, because any user could have created its directory", ErrReadersLost)
+	}
+	if err := d.file.Chown(int(given.Uid), int(given.Gid)); err != nil {
+		return fmt.Errorf("%w, which only root can do", ErrReadersLost)
+	}
+	if forGroup {
+		return d.file.Chmod(0o640)
+	}
+	return nil
+}
+
+// mayBePlanted reports whether a stranger could have created the directory's files unasked, as in /tmp.
+func mayBePlanted(directory string) bool {
+	isStrangers := true // The file itself may be.
+	for last := (unix.Stat_t{}); ; directory += "/.." {
+		var this unix.Stat_t
+		if err := unix.Stat(directory, &this); err != nil || isStrangers && this.Mode&0o002 != 0 {
+			return true
+		}
+		if this.Dev == last.Dev && this.Ino == last.Ino {
+			return false
+		}
+		last, isStrangers = this, this.Uid != 0 && int(this.Uid) != os.Geteuid()
+	}
 }

@@ -39,5 +39,5 @@ func linkCount(fs.FileInfo) int { return 1 }
 // inheritAccess has nothing to do on Windows, where files inherit their permissions from the directory.
 func (*draft) inheritAccess(fs.FileInfo) bool { return true }
 
-// giveToOwnerOf has nothing to do either.
-func (*draft) giveToOwnerOf(string) error { return nil }
+// keepReaders has nothing to do either.
+func (*draft) keepReaders(string) error { return nil }

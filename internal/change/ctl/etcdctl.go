@@ -100,7 +100,7 @@ func (t *target) runInEtcdctl(ctx context.Context, args []string, stdout, stderr
 // checkEtcdctlTarget is [cli.Input.CheckTarget] for an etcdctl command line, in which --cluster has another meaning.
 func (t *target) checkEtcdctlTarget(args []string) error {
 	values := flagValues(args)
-	asksForHelp := values["help"] != nil || values["-h"] != nil
+	asksForHelp := values["-h"] != nil || values["help"] != nil && !slices.Contains(values["help"], "false")
 	if asksForHelp || !needsEtcd(args) {
 		return nil
 	}

@@ -31,12 +31,22 @@ func (q *repairQuorum) addLocalSources(ctx context.Context, files *recovery.File
 		}
 
 		local.ReadMemberList(ctx, m)
-		stored := m.Data.Stored.Or(host.Stored{})
-		isListed := stored.ID != 0 && (cluster.FindMember(facts.List, stored.ID).ID != 0 || files.Lists(stored.ID))
-		if (isListed || slices.Contains(own, m)) && !hasResponded(m, facts) {
+		if (slices.Contains(own, m) || mayBelongTo(m, files, facts)) && !hasResponded(m, facts) {
 			q.addDirectoryOf(m, files)
 		}
 	}
+}
+
+// mayBelongTo reports whether a member is, or may be, one of the cluster that is to be recovered. If its directory does
+// not show its ID, as when we may not read it, its name has to do.
+func mayBelongTo(m *host.Member, files *recovery.Files, facts *ops.Facts) bool {
+	id := m.Data.Stored.Or(host.Stored{}).ID
+	return slices.ContainsFunc(slices.Concat(facts.List, files.Members()), func(listed cluster.ListedMember) bool {
+		if id != 0 {
+			return listed.ID == id
+		}
+		return listed.Name == m.Name()
+	})
 }
 
 // hasResponded reports whether a member is already a source, as a running member.

@@ -22,6 +22,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/local"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/look"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/membermetrics"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
@@ -69,7 +70,7 @@ func Open(o Options) (*Cluster, error) {
 	if o.Timeouts == (Timeouts{}) {
 		o.Timeouts = DefaultTimeouts
 	}
-	looker, err := look.Open(o.Cluster, o.Logger)
+	looker, err := look.Open(observe.Options{Cluster: o.Cluster, Logger: o.Logger})
 	if err != nil {
 		return nil, err
 	}
@@ -95,15 +96,12 @@ func (c *Cluster) Close() {
 // member has not been reached, it keeps trying for up to discoveryTimeout, because some members can be found
 // only through the member list.
 func (c *Cluster) Observe(ctx context.Context) (Facts, error) {
-	seen, err := c.looker.Until(ctx, func(l *look.Look) time.Duration {
+	end := time.Now().Add(discoveryTimeout)
+	seen, err := c.looker.Until(ctx, func(l *look.Look) bool {
 		v := &l.Verdict
-		unseen := slices.ContainsFunc(v.Members, func(m cluster.Member) bool {
-			return m.Listed && m.Started && (m.Unreached || !m.Up.OK) && !slices.Contains(l.Defragmenting, m.ID)
-		})
-		if !v.Up || unseen || memberListTimedOut(v) {
-			return discoveryTimeout
-		}
-		return 0
+		unseen := slices.ContainsFunc(v.Members, func(m cluster.Member) bool { return m.Listed && m.Started && (m.Unreached || !m.Up.OK) })
+		complete := v.Up && !unseen && !memberListTimedOut(v)
+		return complete || time.Now().After(end)
 	})
 	if err != nil {
 		return Facts{}, err

@@ -114,9 +114,13 @@ func (f *Files) AddUnread(name, why string) {
 	}
 }
 
-// Lists reports whether any source has the member in its member list.
-func (f *Files) Lists(member cluster.ID) bool {
-	return slices.ContainsFunc(f.Sources, func(s *Source) bool { return s.id == member || cluster.FindMember(s.members, member).ID != 0 })
+// Members returns the members that the sources belong to or list, with repetitions.
+func (f *Files) Members() (all []cluster.ListedMember) {
+	for _, s := range f.Sources {
+		all = append(all, cluster.ListedMember{ID: s.id})
+		all = append(all, s.members...)
+	}
+	return all
 }
 
 // walDirFor returns the site's --wal-dir if dir is the site's data directory, and "" otherwise.

@@ -7,7 +7,6 @@ package look
 
 import (
 	"context"
-	"log/slog"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
@@ -30,9 +29,6 @@ type Look struct {
 
 	// Findings lists the members whose revisions show that their data has diverged.
 	Findings []cluster.RevisionFinding
-	// Defragmenting lists the blocked members whose metrics show a defragmentation. They are missing from the
-	// verdict if no other member has returned the member list.
-	Defragmenting []cluster.ID
 }
 
 // Looker looks at one cluster. It is safe for concurrent use.
@@ -43,14 +39,15 @@ type Looker struct {
 	settings config.Cluster
 }
 
-// Open returns a Looker. It is no error if the cluster cannot be reached. The logger may be nil.
-func Open(c config.Cluster, log *slog.Logger) (*Looker, error) {
-	observer, err := observe.New(observe.Options{Cluster: c, Logger: log})
+// Open returns a Looker. It is no error if the cluster cannot be reached.
+func Open(o observe.Options) (*Looker, error) {
+	observer, err := observe.New(o)
 	if err != nil {
 		return nil, err
 	}
 
-	metrics := membermetrics.New(membermetrics.Options{Cluster: c.Name, Logger: log, DialTimeout: c.DialTimeout, Network: c.Network})
+	c := o.Cluster
+	metrics := membermetrics.New(membermetrics.Options{Cluster: c.Name, Logger: o.Logger, DialTimeout: c.DialTimeout, Network: c.Network})
 	return &Looker{Observer: observer, Metrics: metrics, settings: c}, nil
 }
 
@@ -60,38 +57,40 @@ func (l *Looker) Close() {
 	l.Observer.Close()
 }
 
-// Once takes one look. It reads metrics only if a member is blocked, because not every command needs them, and
-// their port may be silent.
+// Once takes one look. It reads no metrics, because not every command needs them, and their port may be silent.
 func (l *Looker) Once(ctx context.Context) Look {
-	seen := Look{Round: l.Observer.Observe(ctx)}
-	l.Observer.CompareRevisions(seen.Round)
-	seen.Findings = l.Observer.Mark().At(time.Now()).Findings
-
-	if len(l.Observer.Blocked()) > 0 {
-		ctx, cancel := context.WithTimeout(ctx, blockedMetricsTimeout)
-		defer cancel()
-		seen.Defragmenting = cluster.Defragmenting(l.Digests(ctx, membermetrics.Want{}))
-	}
-	return seen
+	round := l.Observer.Observe(ctx)
+	l.Observer.CompareRevisions(round)
+	return Look{Round: round, Findings: l.Observer.Mark().At(time.Now()).Findings}
 }
 
-// Until looks repeatedly. patience says of each look how long after the first one it is worth looking again, so 0
-// accepts it. The only error is that of ctx.
-func (l *Looker) Until(ctx context.Context, patience func(*Look) time.Duration) (Look, error) {
-	began := time.Now()
+// Until looks repeatedly, and returns the first look that is enough. The only error is that of ctx.
+func (l *Looker) Until(ctx context.Context, enough func(*Look) bool) (Look, error) {
 	for {
 		seen := l.Once(ctx)
-		if time.Since(began) >= patience(&seen) || !background.Sleep(ctx, pause) {
+		if enough(&seen) || !background.Sleep(ctx, pause) {
 			return seen, ctx.Err()
 		}
 
-		// A load balancer may lead a new connection to a member that works.
+		// Any endpoint may be a load balancer, which can lead a new connection to a member that works.
 		for _, a := range seen.Answers {
-			if conn := l.Observer.ConnOf(a); conn != nil && a.Balanced && !a.Read.Confirmed() {
+			if conn := l.Observer.ConnOf(a); conn != nil && a.Configured && a.Read.Outcome == cluster.ReadFailed {
 				conn.Reconnect()
 			}
 		}
 	}
+}
+
+// Defragmenting returns the members whose metrics show a defragmentation, if any was blocked in the last look. They
+// are missing from its verdict if no member has returned the member list.
+func (l *Looker) Defragmenting(ctx context.Context) []cluster.ID {
+	if len(l.Observer.Blocked()) == 0 {
+		return nil
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, blockedMetricsTimeout)
+	defer cancel()
+	return cluster.Defragmenting(l.Digests(ctx, membermetrics.Want{}))
 }
 
 // Digests reads the members' metrics, and returns those that could be read.

@@ -19,7 +19,8 @@ type verdict struct {
 	exclusionNote Note // why the file does not count as a backup
 	readErrorNote Note // why its content is unknown
 
-	// These can expose a copy of an old backup. They are only read from a plain snapshot with no time in its name.
+	// These can expose a copy of an old backup. They are read from a plain snapshot, but in an object store, where each
+	// read is billed, only if it has no time in its name.
 	revision int64
 	tail     string
 }
@@ -64,12 +65,13 @@ func classifyContent(ctx context.Context, backend Backend, f File) (verdict, err
 	}
 	defer d.Close()
 
-	if _, local := c.(*os.File); !d.isComplete(r, f.Size, local) {
+	_, local := c.(*os.File)
+	if !d.isComplete(r, f.Size, local) {
 		return exclude(f, Incomplete, "it is truncated: either it is still being written or the disk was full"), r.err
 	}
 
 	var v verdict
-	if len(d.Packing) == 0 && f.Size%sectorSize == HashSize && isDatedByFile(f.Name) {
+	if len(d.Packing) == 0 && f.Size%sectorSize == HashSize && (local || isDatedByFile(f.Name)) {
 		v.revision = peekRevision(r)
 		v.tail, _ = Tail(r, f.Size) // r keeps the error
 	}

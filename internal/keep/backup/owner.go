@@ -115,7 +115,7 @@ func (o Owner) isFromHere(f Found) bool {
 func (o Owner) behind(byTime []Found) (notes []Note) {
 	var last Found // the latest backup so far whose revision the cluster has reached
 	for _, f := range byTime {
-		isReached := o.Revision == 0 || f.revision() <= o.Revision
+		isReached := f.revision() <= o.Revision // Without the cluster's revision, a restore cannot be ruled out.
 		if f.revision() == 0 || f.Record.ClockStepped || !isReached {
 			continue
 		}

@@ -117,6 +117,8 @@ func TestOnlyANewGoodBackupResetsTheAge(t *testing.T) {
 		"old copy, checked":             {revision: 30, files: []placed{{"a", 1, 20, saved}, {"b", 2, 30, saved}, {"c", 9, 5, checked}}, newest: 2, leftOut: "c:other_history"},
 		"old copies, unchecked":         {revision: 30, files: []placed{{"a", 1, 20, saved}, {"b", 8, 5, nil}, {"c", 9, 6, nil}}, newest: 1, leftOut: "b:other_history c:other_history"},
 		"old copy among another tool's": {revision: 40, files: []placed{{"a", 1, 20, checked}, {"b", 2, 30, nil}, {"c", 9, 25, checked}}, newest: 2, leftOut: "c:other_history"},
+		"old copy among dated ones":     {revision: 40, files: []placed{{"etcd-20260502T030000Z.db", 2, 30, nil}, {"c", 9, 25, nil}}, newest: 2, leftOut: "c:other_history"},
+		"rebuilt, and now down":         {files: []placed{{"a", 1, 30, nil}, {"b", 9, 12, nil}}, newest: 9},
 		"copy of the newest":            {revision: 40, files: []placed{{"a", 1, 20, saved}, {"b", 8, 20, nil}, {"c", 9, 20, checked}}, newest: 1},
 		"idle cluster":                  {revision: 20, files: []placed{{"a", 1, 20, saved}, {"b", 9, 20, nil}}, newest: 9},
 		"all members at once":           {revision: 40, files: []placed{{"a", 1, 21, nil}, {"b", 1, 20, nil}}, newest: 1},

@@ -1,6 +1,7 @@
 package bundle
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path"
@@ -33,8 +34,12 @@ func Write(dir string, files []File) error {
 		}
 
 		// The file is recreated so that no other process can hold a secret open from before its permissions
-		// were restricted. Alertmanager can still read it if its user owns the directory.
-		if err := batch.Recreate(root, disk.File{Path: file.Name, Text: file.Text, Mode: mode, ForDirectoryOwner: file.Secret}); err != nil {
+		// were restricted.
+		err := batch.Recreate(root, disk.File{Path: file.Name, Text: file.Text, Mode: mode, KeepReaders: file.Secret})
+		if errors.Is(err, disk.ErrReadersLost) {
+			return fmt.Errorf("%w, so Alertmanager could no longer read it: put the secret into a file of its own, and use the _file form of its key", err)
+		}
+		if err != nil {
 			return err
 		}
 	}

@@ -220,6 +220,9 @@ func TestRepairQuorumComparesTheDataOnThisHost(t *testing.T) {
 	m.expect("etcd-monitor ctl --endpoints=127.0.0.1:1 repair quorum"+backup, 0, own)
 	m.expect(repair+backup+" --use=/run/old.db", 0, "used:  /run/old.db ", "Not used, although it has later data")
 
+	m.Run("chmod 644 /run/old.db*")
+	m.expect("setpriv --reuid 65534 --regid 65534 --clear-groups etcd-monitor ctl --endpoints=127.0.0.1:1 repair quorum"+backup, 1, "--use=/run/old.db")
+
 	m.Run("cd " + dataDir + "/member; rm -r wal; ln -s wal wal") // Permissions would not stop root.
 	m.expect(repair+backup, 1, "may contain newer data", "--use=/run/old.db")
 	m.expect(repair+backup+" --use=/run/old.db", 0, "used:  /run/old.db ")

@@ -2,7 +2,6 @@ package snapshot
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -46,8 +45,8 @@ func assessSources(ctx context.Context, found []source, seen *look.Look, observe
 		if !s.confirmed {
 			s.suspect(unconfirmed, s.whyUnconfirmed())
 		}
-		s.assessRevision(seen.Findings)
 	}
+	assessRevisions(found, seen)
 	assessHashes(ctx, found, &seen.Verdict, observer)
 }
 
@@ -79,21 +78,35 @@ func awaitLearners(ctx context.Context, found []source) {
 
 func (s *source) whyUnconfirmed() string {
 	if s.status.IsLearner {
-		return "it is a learner, and no voting member among the endpoints confirms that it has the latest writes"
+		return "it is a learner, and has not reached a revision that a voting member confirms: unless it is behind, add one to the endpoints"
 	}
 	return "it has no contact with a quorum, so the latest writes may be missing"
 }
 
-// assessRevision doubts a member that has diverged. If that member is ahead of a majority, the majority is in doubt
-// too, because either one has applied writes twice or the others have lost them.
-func (s *source) assessRevision(findings []cluster.RevisionFinding) {
-	for _, f := range findings {
-		switch {
-		case f.Ahead():
-			s.suspect(undecided, fmt.Sprintf("one member is at revision %d, and the majority only at %d", f.Revision, f.Expected))
-		case f.Member == s.status.MemberID:
-			s.suspect(dataDiffers, fmt.Sprintf("it is at revision %d, although another member had confirmed revision %d before", f.Revision, f.Expected))
+// assessRevisions doubts the members that have diverged. The others are trusted only if they are a majority, and if
+// no member is ahead of them: it may have applied writes twice, but they may also have lost them.
+func assessRevisions(found []source, seen *look.Look) {
+	divergence := cluster.DescribeDivergence(&seen.Verdict, seen.Findings)
+	if divergence == "" {
+		return
+	}
+
+	agreeing := map[cluster.ID]bool{} // by member, as two endpoints may lead to the same one
+	for i := range found {
+		s := &found[i]
+		if slices.ContainsFunc(seen.Findings, func(f cluster.RevisionFinding) bool { return f.Member == s.status.MemberID }) {
+			s.suspect(dataDiffers, divergence)
+		} else if s.confirmed && !s.status.IsLearner {
+			agreeing[s.status.MemberID] = true
 		}
+	}
+
+	quorum, known := seen.Verdict.QuorumSize.Get()
+	if known && len(agreeing) >= quorum && !slices.ContainsFunc(seen.Findings, cluster.RevisionFinding.Ahead) {
+		return
+	}
+	for i := range found {
+		found[i].suspect(undecided, "it is not certain which data is right. "+divergence)
 	}
 }
 

@@ -59,7 +59,13 @@ func TestSaveAvoidsOrFlagsCorruptMember(t *testing.T) {
 	}
 
 	etcdtest.OK(t, c.Member(0).DropRevisions(ctx, 2))
-	if latest = save("", all[0], all[1]); latest.Endpoint != all[1] {
+	if latest = save("", all...); latest.Endpoint == all[0] {
 		t.Errorf("the backup is from %s, which lacks writes", latest.Endpoint)
+	}
+	save("not certain which data is right", all[0], all[1]) // One against one.
+
+	etcdtest.OK(t, c.Member(1).DropRevisions(ctx, 2))
+	if latest = save("not certain which data is right", all...); latest.Endpoint == all[2] {
+		t.Errorf("the backup is from %s, which is ahead of the majority", latest.Endpoint)
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/disk"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/datadir"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/look"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
@@ -173,7 +174,8 @@ func Stream(ctx context.Context, o Options, w io.Writer) (backup.Record, error) 
 // trySources calls try with each member in order of preference until a call succeeds.
 func (o Options) trySources(ctx context.Context, try func(source) (backup.Record, error)) (backup.Record, error) {
 	// The password for operations follows the monitor's discovery, because an operation needs every member. A backup does not.
-	looker, err := look.Open(o.Cluster.WithAuth(o.Cluster.Auth), nil) // no logger, as the errors contain all the details
+	// There is no logger, as the errors contain all the details.
+	looker, err := look.Open(observe.Options{Cluster: o.Cluster.WithAuth(o.Cluster.Auth), LinearizableTimeout: readTimeout})
 	if err != nil {
 		return backup.Record{}, err
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/look"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
@@ -114,7 +115,7 @@ func TestLearnerQualifiesOnceItHasReachedAConfirmedRevision(t *testing.T) {
 	voter, learner := c.Member(0).ClientURL(), c.Member(1).ClientURL()
 
 	learnersDoubt := func(endpoints ...string) string {
-		looker, err := look.Open(optionsFor(endpoints...).Cluster, nil)
+		looker, err := look.Open(observe.Options{Cluster: optionsFor(endpoints...).Cluster})
 		etcdtest.OK(t, err)
 		defer looker.Close()
 

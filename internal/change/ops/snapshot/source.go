@@ -25,6 +25,8 @@ import (
 const stallTimeout = 30 * time.Second
 
 const (
+	// readTimeout is how long a member that is cut off or blocked can delay the backup of a cluster that works.
+	readTimeout = 4 * time.Second
 	// electionTimeout is how long a backup waits for a leader. An election takes up to twice etcd's election timeout,
 	// which k3s sets to five seconds.
 	electionTimeout = 12 * time.Second
@@ -53,15 +55,7 @@ type source struct {
 
 // findSources looks at the cluster, and returns the members that answer, best first; see compareSources.
 func findSources(ctx context.Context, looker *look.Looker, notice func(string)) ([]source, error) {
-	announced := false
-	seen, err := looker.Until(ctx, func(l *look.Look) time.Duration {
-		wait := patience(l)
-		if wait == defragmentationTimeout && !announced {
-			notice("waiting, because " + cluster.DescribeDefragmentation(&l.Verdict, l.Defragmenting))
-			announced = true
-		}
-		return wait
-	})
+	seen, err := awaitConfirmedMember(ctx, looker, notice)
 	if err != nil {
 		return nil, err
 	}
@@ -76,27 +70,39 @@ func findSources(ctx context.Context, looker *look.Looker, notice func(string)) 
 	return found, nil
 }
 
-// patience returns how long it is worth waiting for a confirmed member.
-func patience(l *look.Look) time.Duration {
+// awaitConfirmedMember looks at the cluster until a member is confirmed, or waiting is of no use.
+func awaitConfirmedMember(ctx context.Context, looker *look.Looker, notice func(string)) (look.Look, error) {
+	began, waitsForDefragmentation := time.Now(), false
+	end := began.Add(electionTimeout)
+
+	return looker.Until(ctx, func(l *look.Look) bool {
+		if slices.ContainsFunc(l.Answers, func(a cluster.Answer) bool { return a.Status != nil && a.Read.Confirmed() }) {
+			return true
+		}
+
+		busy := cluster.DescribeDefragmentation(&l.Verdict, looker.Defragmenting(ctx))
+		if busy != "" && time.Since(began) < defragmentationTimeout {
+			if !waitsForDefragmentation {
+				notice("waiting, because " + busy)
+			}
+			waitsForDefragmentation, end = true, time.Now().Add(electionTimeout) // Afterwards, a login may need several looks.
+		}
+		return time.Now().After(end) || !waitsForDefragmentation && !mayBeElecting(l)
+	})
+}
+
+// mayBeElecting reports whether an election may be why no member is confirmed.
+func mayBeElecting(l *look.Look) bool {
 	v := &l.Verdict
-	isConfirmed := func(a cluster.Answer) bool { return a.Status != nil && a.Read.Confirmed() }
 	turnsUsAway := func(f cluster.EndpointFailure) bool {
-		return f.Failure.Reason.TLS() || f.Failure.Reason == cluster.ReasonDenied || f.Failure.Reason == cluster.ReasonAuth && f.Failure.Login == 0
+		isWrongPassword := f.Failure.Reason == cluster.ReasonAuth && f.Failure.Login == 0
+		return isWrongPassword || f.Failure.Reason == cluster.ReasonDenied || f.Failure.Reason.TLS()
 	}
+	shutOut := len(v.Failed) == len(l.Answers) && slices.ContainsFunc(v.Failed, turnsUsAway)
 	up, counted := v.VotersUp.Get()
 	noMajorityIsUp := counted && up < v.QuorumSize.Or(0)
 
-	switch {
-	case slices.ContainsFunc(l.Answers, isConfirmed):
-		return 0
-	case len(l.Defragmenting) > 0:
-		return defragmentationTimeout
-	case !v.Up, noMajorityIsUp, v.QuorumUnknown == cluster.UnknownLearnerOnly:
-		return 0
-	case len(v.Failed) == len(l.Answers) && slices.ContainsFunc(v.Failed, turnsUsAway):
-		return 0
-	}
-	return electionTimeout
+	return v.Up && !shutOut && !noMajorityIsUp && v.QuorumUnknown != cluster.UnknownLearnerOnly
 }
 
 // sourcesIn returns the members of the main cluster that have returned their status, once for each endpoint.
