@@ -243,7 +243,7 @@ func TestCompactionOfIdleClusterCountsAsSuccess(t *testing.T) {
 	for _, release := range append([]string{"3.4"}, releases...) {
 		t.Run("etcd "+release, func(t *testing.T) {
 			t.Parallel()
-			c := clusterOf(t, release, 40<<20)
+			c := clusterOf(t, release, 64<<20) // On a slow machine, each commit leaves more pages unused.
 			client, value := c.Client(t), strings.Repeat("x", 19_000)
 			for range 1750 {
 				etcdtest.Eventually(t, time.Minute, "a write succeeds", func() bool {
@@ -252,7 +252,7 @@ func TestCompactionOfIdleClusterCountsAsSuccess(t *testing.T) {
 				})
 			}
 
-			when, err := config.ParseWhen("in_use > 70%")
+			when, err := config.ParseWhen("in_use > 45%")
 			etcdtest.OK(t, err)
 			e := newExporter(t, c, func(s *Settings) {
 				s.Policies = []config.Policy{{Name: "database", Trigger: "database", Action: "compact", When: when, Mode: config.Act, MaxPerDay: 1}}

@@ -80,7 +80,8 @@ func TestPrintedStepFreesTheDiskAfterAFailedDefragmentation(t *testing.T) {
 	m.Run("mount -o remount,size=$(($(du -sk " + dataDir + " | cut -f1) + 4000))k " + dataDir)
 
 	defragment := "etcd-monitor ctl defrag --local --allow-outage --min-gain=0 --min-quota-share=0 --yes"
-	m.expect(defragment, 1, "may not fit on its disk", "delete member/snap/db.tmp.*")
+	m.expect(defragment, 1, "does not fit on its disk", "nothing was changed")
+	m.expect(defragment+" --ignore-disk-space", 1, "delete member/snap/db.tmp.*")
 
 	deleteCopies := host.DeletePartialCopies(dataDir)
 	m.expect(diagnose, 3, "[out_of_disk_space]", deleteCopies)
