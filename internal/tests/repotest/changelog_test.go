@@ -13,6 +13,8 @@ const (
 	maxHighlights       = 5
 	maxWordsPerChange   = 25
 	maxWordsPerRelease  = 650
+
+	upgradeStepsHeading = "\n### Upgrade steps\n"
 )
 
 var (
@@ -29,6 +31,7 @@ func TestChangelogHasHighlightsThenTaggedChanges(t *testing.T) {
 
 	for _, release := range releases {
 		version, text, _ := strings.Cut(release, "\n")
+		text, _, _ = strings.Cut(text, upgradeStepsHeading) // A step that users need is never too many words.
 		t.Run(version, func(t *testing.T) {
 			if words := len(strings.Fields(text)); words > maxWordsPerRelease {
 				t.Errorf("%d words, want at most %d: merge minor changes", words, maxWordsPerRelease)
