@@ -19,7 +19,7 @@ import (
 // commandSamples has for each of our commands arguments with which it changes no member, and the
 // flags whose variable its own function reads. A flag belongs there only if it does so on every path that does not warn.
 var commandSamples = map[string]struct{ args, reads string }{
-	"defrag":           {"--dry-run", "dry-run yes min-gain min-quota-share hours pause allow-outage"},
+	"defrag":           {"--dry-run", "dry-run yes min-gain min-quota-share hours pause allow-outage ignore-disk-space"},
 	"compaction":       {"--dry-run", "dry-run yes keep-revisions keep ignore-watchers"},
 	"downgrade enable": {"3.5 --dry-run", "dry-run yes"},
 	"member add":       {"new --peer-urls=http://127.0.0.1:2 --dry-run", "dry-run yes peer-urls promote hex trust"},
@@ -29,11 +29,11 @@ var commandSamples = map[string]struct{ args, reads string }{
 	"member update":    {"m0 --peer-urls=http://127.0.0.1:2 --dry-run", "dry-run yes peer-urls hex"},
 	"repair corrupt":   {"--dry-run", "dry-run yes trust"},
 	"repair quorum":    {"", "data-dir snapshot use member-data-dir initial-cluster kubernetes out"},
-	"repair nospace":   {"--dry-run", "dry-run yes keep-revisions allow-outage ignore-watchers db-quota-bytes"},
+	"repair nospace":   {"--dry-run", "dry-run yes keep-revisions allow-outage ignore-watchers db-quota-bytes ignore-disk-space"},
 	"unlock":           {"--dry-run", "dry-run yes"},
 	"snapshot save":    {"b.db --no-proof", "keep work-dir min-free leave-room no-proof census command-timeout"},
 	"snapshot check":   {"a.db", "work-dir min-free no-record"},
-	"snapshot remove":  {"missing.db", ""},
+	"snapshot remove":  {"old.db", ""},
 	"snapshot status":  {"a.db", "work-dir min-free"},
 	"snapshot diff":    {"a.db a.db", "work-dir min-free keys prefix"},
 	"snapshot restore": {"a.db", "data-dir initial-cluster initial-cluster-token kubernetes out config.file cluster platform local"},
@@ -157,13 +157,20 @@ func TestUnsupportedOutputFormatWarns(t *testing.T) {
 	ctlLab(t)
 	for _, g := range commands() {
 		line := g.name + " " + commandSamples[g.name].args
-		code, simple, stderr := runLine(t.Context(), line)
+		run := func(flags ...string) (int, string, string) {
+			if g.name == "snapshot remove" {
+				runLine(t.Context(), "snapshot save old.db")
+			}
+			return runLine(t.Context(), line, flags...)
+		}
+
+		code, simple, stderr := run()
 		if strings.Contains(stderr, "has no effect") != (g.name == "batch") {
 			t.Errorf("%s:\n%s", line, stderr)
 		}
 
 		for _, format := range []string{"json", "table", "fields", "protobuf"} {
-			again, stdout, stderr := runLine(t.Context(), line, "-w", format)
+			again, stdout, stderr := run("-w", format)
 			same := varying.ReplaceAllString(stdout, "") == varying.ReplaceAllString(simple, "")
 			if again != code || same != warned(stderr, "write-out") {
 				t.Errorf("%s -w %s: exit %d, and %d with simple\n%s\nsimple:\n%s\n%s", line, format, again, code, stdout, simple, stderr)

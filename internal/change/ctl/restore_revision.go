@@ -36,6 +36,10 @@ func (t *target) commandWithoutBump(command ...string) string {
 			if strings.Contains(f.Value, "@") { // It has a password, for which it was rejected.
 				continue
 			}
+		case "write-out":
+			if f.Value != "json" { // No other format has an effect on a plan.
+				continue
+			}
 		case "out":
 			f.Value = path.Clean(f.Value) + "-2" // A directory takes only one plan.
 		}
