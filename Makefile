@@ -59,10 +59,6 @@ FIND_RACE = race='$(RACE)'; [ -n "$$race" ] || { echo "*** NO RACE DETECTOR: thi
 COMPILE = GO='$(GO)' tools/compile.sh
 BUILD = $(COMPILE) -ldflags '$(LDFLAGS)'
 LINT = "$$(tools/build.sh golangci-lint)"
-# Searches the test files, skipping hidden directories such as .cache and .git.
-GREP_TESTS = grep -r --include='*_test.go' --exclude-dir='.?*'
-# The packages that test compatibility with released versions.
-PROMISES = $$($(GREP_TESTS) -l '^func TestPromise' . | xargs -n1 dirname | sort -u)
 
 # A line that begins with "##@" names the group of the targets below it. Groups are listed in the
 # order in which they first appear.
@@ -267,15 +263,8 @@ check-generated: golden ## fail if a generated file in the last commit is outdat
 	git diff --exit-code
 
 ##@ Releasing
-# A recorded release's name begins with the date, because releases are read in name order.
-RELEASE = $(shell git log -1 --format=%cs)_$(VERSION)
-record-release: ## record the interfaces that later versions must keep, in internal/testsupport/promise
-	@[ ! -e internal/testsupport/promise/released/$(RELEASE) ] || { echo "$(RELEASE) is recorded already, and never changes"; exit 1; }
-	@[ "$$(uname) $$(id -u)" = "Linux 0" ] || { echo "recording the behaviour needs Linux and root"; exit 1; }
-	$(ALL_TIERS) $(GO) test -count 1 ./internal/tests/repotest -run '^TestNoNewInternalTypeIsReachable$$'
-	ETCD_MONITOR_RECORD_RELEASE=$(RELEASE) $(ALL_TIERS) $(GO) test -p 1 -count 1 $(PROMISES) -run '^TestPromise'
-	mv internal/testsupport/promise/corrections.txt internal/testsupport/promise/released/$(RELEASE)/lost.txt
-	grep '^#' internal/testsupport/promise/released/$(RELEASE)/lost.txt > internal/testsupport/promise/corrections.txt
+record-release: ## replace the list of released names with those of this version
+	$(GO) test -count 1 ./cmd/etcd-monitor -run '^TestReleasedNames' -record-release '$(VERSION)'
 
 ##@ Long tests and measurements
 .PHONY: bench bench-compare loadtest drills soak faults faults-record fuzz coverage

@@ -5,12 +5,10 @@ import (
 	"encoding/json"
 	"math/rand/v2"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
-	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/promise"
 )
 
 func TestCompareDetectsRegressions(t *testing.T) {
@@ -197,11 +195,7 @@ func TestComparisonFiguresKeepOrderAndAvoidNaN(t *testing.T) {
 }
 
 func TestCompareAcceptsReportsOfPastReleases(t *testing.T) {
-	files, err := filepath.Glob(filepath.Join(promise.Dir(t), "released", "*", "benchmark-result.json"))
-	if err != nil || len(files) == 0 {
-		t.Fatalf("no reports: %v", err)
-	}
-	for _, file := range files {
+	for _, file := range storedReports {
 		raw, err := os.ReadFile(file)
 		etcdtest.OK(t, err)
 		stored, err := ReadReport(bytes.NewReader(raw))

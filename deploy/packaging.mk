@@ -93,7 +93,7 @@ pack_image = docker build -f deploy/release.Dockerfile --platform linux/$(1) --b
 check-tag: ## check that TAG matches VERSION, and that the version is in the changelog and has been recorded
 	@[ "$$TAG" = 'v$(VERSION)' ] || { echo "the tag is $$TAG, but the file VERSION has $(VERSION)"; exit 1; }
 	@grep -qxF '## $(VERSION)' CHANGELOG.md || { echo "CHANGELOG.md has no section $(VERSION)"; exit 1; }
-	@compgen -G 'internal/testsupport/promise/released/*_$(VERSION)' >/dev/null || { echo "$(VERSION) is not recorded: run make record-release"; exit 1; }
+	@grep -qxF '## $(VERSION)' cmd/etcd-monitor/testdata/released-names.txt || { echo "$(VERSION) is not recorded: run make record-release"; exit 1; }
 check-tag: export TAG := $(TAG)
 
 publish-files:

@@ -145,7 +145,7 @@ func (k *key) hasOwnRow() bool {
 	return !strings.HasPrefix(k.path, "clusters[].") && !strings.HasPrefix(k.path, "etcd.thresholds.")
 }
 
-// documentedTypes gives some kinds their usual YAML names. The kinds keep theirs, because released promises record them.
+// documentedTypes gives some kinds their usual YAML names.
 var documentedTypes = map[string]string{
 	"text": "string", "whole number": "integer", "list of texts": "list of strings", "mapping of texts": "mapping of strings",
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
-	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/promise"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/storedtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
@@ -29,7 +29,7 @@ func TestBuiltinCommandsIncludeEtcdctlOutput(t *testing.T) {
 	}
 	kept := func(theirs, ours string) {
 		t.Helper()
-		if err := promise.CheckJSONPreserved([]byte(theirs), []byte(ours)); err != nil {
+		if err := storedtest.CheckJSONPreserved([]byte(theirs), []byte(ours)); err != nil {
 			t.Errorf("%v\netcdctl: %s\nours: %s", err, theirs, ours)
 		}
 	}

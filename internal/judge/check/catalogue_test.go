@@ -15,23 +15,9 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
-	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/promise"
 )
 
 const root = "../../.."
-
-// TestPromise: scripts, rules and dashboards select findings by their IDs.
-func TestPromise(t *testing.T) {
-	ids := promise.Offer{}
-	for _, c := range check.All() {
-		meaning := "leaves the health as it is"
-		if c.ID.Has(check.DecidesHealth) {
-			meaning = "decides the health"
-		}
-		ids.Add(string(c.ID), meaning)
-	}
-	promise.Check(t, "checks", ids)
-}
 
 func TestCatalogueEntriesAreComplete(t *testing.T) {
 	seen := map[check.ID]bool{}

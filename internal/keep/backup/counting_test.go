@@ -190,6 +190,22 @@ func TestScanReportsMissingMount(t *testing.T) {
 	}
 }
 
+func TestBackupsCountAsPeopleKeepThem(t *testing.T) {
+	root := usualDirectories(t)
+	kinds, err := os.ReadDir(root)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for _, kind := range kinds {
+		state, err := new(Finder).Scan(t.Context(), At(filepath.Join(root, kind.Name())), usualOwner)
+		tested := slices.Contains([]string{"k3s", "renamed", "tested", "unnamed"}, kind.Name())
+		if err != nil || state.Count != 1 || (state.CountProven == 1) != tested {
+			t.Errorf("%s: %+v, %v", kind.Name(), state, err)
+		}
+	}
+}
+
 // usualDirectories has backups as people keep them, one kind in each directory. They all belong
 // to the cluster usualOwner.
 func usualDirectories(t *testing.T) (root string) {

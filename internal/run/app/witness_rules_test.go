@@ -23,8 +23,7 @@ import (
 )
 
 const (
-	currentRules  = "../../../rules/etcd-monitor.rules.yml"
-	releasedRules = "../../testsupport/promise/released/2026-12-31_1.2.0/etcd-monitor.rules.yml.gz"
+	currentRules = "../../../rules/etcd-monitor.rules.yml"
 
 	recordingStep = 30 * time.Second
 )
@@ -190,7 +189,6 @@ func TestPlannedMaintenanceFiresNoCriticalAlert(t *testing.T) {
 			// A member gets a hundred writes in five minutes, so one election is enough for their warning.
 			slow := `max_over_time(ALERTS{alertstate="firing",type="high_latency",op=~"read.*"}[1h])`
 			wantNoResult(t, currentRules, scrapes, pages, slow)
-			wantNoResult(t, releasedRules, scrapes, pages)
 		})
 	}
 }

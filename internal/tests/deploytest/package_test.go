@@ -89,6 +89,33 @@ func TestReleaseDebInstallsUpgradesAndUninstalls(t *testing.T) {
 	s.sh("dpkg --purge etcd-monitor && test -s /var/lib/etcd-monitor/history.db && ls /var/lib/etcd-backup/*.db")
 }
 
+func TestReleaseDebRestartsOnlyWithAcceptedConfiguration(t *testing.T) {
+	s := startServer(t, map[string]string{})
+	s.sh("dpkg --install /srv/etcd-monitor.deb && systemctl enable --now etcd-monitor && cp /etc/etcd-monitor/etcd-monitor.yml /srv/good.yml")
+	const dropIn = "/etc/systemd/system/etcd-monitor.service.d/override.conf"
+
+	for _, c := range []struct{ change, rejected string }{
+		{change: "echo 'removed_key: 1' >>/etc/etcd-monitor/etcd-monitor.yml", rejected: "removed_key"},
+		{change: "echo 'ARGS=--endpoints=127.0.0.1:2379 --removed-flag' >/etc/default/etcd-monitor", rejected: "--removed-flag"},
+		{change: `printf '[Service]\nExecStart=\nExecStart=/usr/bin/etcd-monitor $ARGS --removed-flag\n' >` + dropIn, rejected: "--removed-flag"},
+		{change: `printf '[Service]\nEnvironment="A=b c" ETCD_MONITOR_LOG_LEVEL=loud\n' >` + dropIn, rejected: "loud"},
+		{change: `echo "ARGS=serve --endpoints=127.0.0.1:2379 --web.listen-address=[::1]:8081" >/etc/default/etcd-monitor`},
+		{change: `printf '[Service]\nLoadCredential=c.yml:/srv/good.yml\nExecStart=\nExecStart=/usr/bin/etcd-monitor --config.file=%%d/c.yml\n' >` + dropIn +
+			" && systemctl daemon-reload && systemctl restart etcd-monitor"},
+		{change: "echo 'ARGS=' >/etc/default/etcd-monitor"},
+	} {
+		s.sh("mkdir -p $(dirname " + dropIn + ") && " + c.change)
+		before := s.sh("systemctl show --property=MainPID etcd-monitor")
+		out := s.sh("dpkg --install --force-confold /srv/etcd-monitor.deb </dev/null 2>&1 && systemctl is-active etcd-monitor")
+
+		restarted := s.sh("systemctl show --property=MainPID etcd-monitor") != before
+		if restarted != (c.rejected == "") || !strings.Contains(out, c.rejected) || strings.Contains(out, "KEEPS RUNNING") == restarted {
+			t.Errorf("after %s, restarted: %v\n%s", c.change, restarted, out)
+		}
+		s.sh("rm -f /etc/default/etcd-monitor " + dropIn + " && cat /srv/good.yml >/etc/etcd-monitor/etcd-monitor.yml && systemctl reset-failed")
+	}
+}
+
 // TestReleaseDebUpgradesFromPreviousRelease: the configuration, the enabled units and the history of the last release stay in use.
 func TestReleaseDebUpgradesFromPreviousRelease(t *testing.T) {
 	previous := os.Getenv("ETCD_MONITOR_PREVIOUS_DEB")

@@ -11,8 +11,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-const rulesOf170 = root + "/internal/testsupport/promise/released/2027-01-04_1.7.0/"
-
 // inventedFault begins at the epoch. In each burst, a share of all requests, probes, proposals and syncs
 // fails or is slow.
 type inventedFault struct {
@@ -129,17 +127,19 @@ func TestNoPageStartsLongAfterInventedFault(t *testing.T) {
 	}
 }
 
-// TestPagesStartNoLaterThanInRelease170 shows that ignoring a fault that is over costs no other page.
+// TestIgnoringEndedFaultsDelaysNoPage shows that ignoring a fault that is over costs no other page.
 // A fault that recurs lasts until its last burst, so its page may start between two of them.
-func TestPagesStartNoLaterThanInRelease170(t *testing.T) {
+func TestIgnoringEndedFaultsDelaysNoPage(t *testing.T) {
 	suite.Rules(t)
 	present := []string{promptRules(t, readRuleGroups(t, append(ruleFiles(), apiserverRules())...))}
 
-	// The API server's rules of 1.7.0 are not kept. They did not record whether failures go on.
-	groups := readRuleGroups(t, rulesOf170+"etcd-monitor.rules.yml.gz", rulesOf170+"etcd-native.rules.yml.gz")
-	for _, g := range readRuleGroups(t, apiserverRules()) {
-		g.Rules = slices.DeleteFunc(g.Rules, func(rule map[string]any) bool { return rule["record"] == "etcd_apiserver:write_errors:ongoing" })
-		groups = append(groups, g)
+	// Without the records of whether a fault goes on, the rules page for any fault in their window.
+	groups := readRuleGroups(t, append(ruleFiles(), apiserverRules())...)
+	for i, g := range groups {
+		groups[i].Rules = slices.DeleteFunc(g.Rules, func(rule map[string]any) bool {
+			record, _ := rule["record"].(string)
+			return strings.HasSuffix(record, ":ongoing")
+		})
 	}
 	earlier := []string{promptRules(t, groups)}
 

@@ -109,6 +109,11 @@ func TestDocumentsHaveNoBrokenLinks(t *testing.T) {
 	}
 }
 
+var (
+	heading = regexp.MustCompile(`(?m)^#+ (.+)$`)
+	notSlug = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
+)
+
 // sections returns the anchors of a document's headings, as GitHub makes them.
 func sections(text string) []string {
 	var found []string

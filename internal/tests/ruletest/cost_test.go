@@ -21,17 +21,10 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
-	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/promise"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 var costedFleets = flag.String("clusters", "1,20,100", "measure the cost of the rules for these numbers of clusters")
-
-// rulesOfRelease1 returns a rule file as version 1.0.0 had it.
-func rulesOfRelease1(t *testing.T, file string) []rule {
-	t.Helper()
-	return rulesOf(t, promise.Unzip(t, filepath.Join(promise.Dir(t), "released", "2026-12-27_1.0.0", file+".gz")))
-}
 
 // costedRules is a rule file with the data of one cluster.
 type costedRules struct {

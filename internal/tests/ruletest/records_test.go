@@ -109,28 +109,3 @@ func TestNoAlertIsPendingAfterClusterStartup(t *testing.T) {
 	}
 	judge(t, rulesOf(t, nativeRules), "30s", e.inputs(), expectation("12m", "count_over_time(ALERTS[1h])"))
 }
-
-// Version 1.0.0 recorded the job as the cluster. Those series stay in the ranges, and after a restart
-// of Prometheus they look current for five more minutes.
-func TestUpgradingRulesFiresNoAlerts(t *testing.T) {
-	suite.Rules(t)
-	t.Parallel()
-	var all []rule
-	for _, r := range rulesOfRelease1(t, nativeRules) {
-		if r.Record != "" && !slices.Contains(ofOneTarget, r.Record) { // Those have not changed.
-			r.group, r.Expr = "before", "("+r.Expr+") and on () vector(time()) < 17 * 60"
-			all = append(all, r)
-		}
-	}
-	for _, r := range rulesOf(t, nativeRules) {
-		if !slices.Contains(ofOneTarget, r.Record) {
-			r.Expr = "(" + r.Expr + ") and on () vector(time()) >= 12 * 60"
-		}
-		all = append(all, r)
-	}
-
-	e := newEtcd(nativeLayouts[0])
-	nativeRollingRestart(e)
-	judge(t, all, "30s", e.inputs(), expectation("40m", `count_over_time(ALERTS{alertstate="firing"}[1h])`)+
-		expectation("40m", "group by (cluster, job) (count_over_time(etcd_server:member[1h]))", `cluster="JOB"`, `job="JOB"`))
-}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/storedtest"
 )
 
 // TestVersion1DatabaseAndExportsAreReadable opens what the first version of etcd-monitor has stored and exported:
@@ -40,15 +41,7 @@ func TestVersion1DatabaseAndExportsAreReadable(t *testing.T) {
 		}
 	}
 
-	packed, err := os.Open("testdata/history-1.db.gz")
-	ok(t, err)
-	defer func() { _ = packed.Close() }()
-	unpacked, err := gzip.NewReader(packed)
-	ok(t, err)
-	data, err := io.ReadAll(unpacked)
-	ok(t, err)
-	path := filepath.Join(t.TempDir(), "history.db")
-	ok(t, os.WriteFile(path, data, 0o600))
+	path := storedtest.Unzip(t, "testdata/history-1.db.gz")
 	ok(t, Inspect(t.Context(), path))
 	whole("the database", open(t, settings(path, nil)))
 

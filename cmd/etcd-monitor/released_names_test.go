@@ -1,0 +1,107 @@
+package main
+
+import (
+	"flag"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+)
+
+// releasedNamesFile has the heading of the last release in the changelog, and then the names that its manual shows.
+const releasedNamesFile = "testdata/released-names.txt"
+
+var recordRelease = flag.String("record-release", "", "replace "+releasedNamesFile+" with the names of this version")
+
+func TestReleasedNamesStayOrHaveUpgradeStep(t *testing.T) {
+	current := currentNames(t)
+	if *recordRelease != "" {
+		lines := append([]string{"## " + *recordRelease}, shownInManual(t, current)...)
+		etcdtest.OK(t, os.WriteFile(releasedNamesFile, []byte(strings.Join(lines, "\n")+"\n"), 0o644))
+	}
+
+	released := strings.Split(strings.TrimSpace(fileText(t, releasedNamesFile)), "\n")
+	steps := upgradeStepsSince(t, released[0], fileText(t, repo+"/CHANGELOG.md"))
+	for _, name := range lostNames(released[1:], current, steps) {
+		t.Errorf("%s is gone: bring it back, or name `%s` under Upgrade steps in CHANGELOG.md", name, lastWord(name))
+	}
+}
+
+func TestOnlyAnUpgradeStepExcusesLostName(t *testing.T) {
+	const changelog = "## Unreleased\n\n* [CHANGE] Remove `--yes`.\n\n### Upgrade steps\n\n* Replace `--keep=N` with `--yes-please`.\n" +
+		"\n## 1.0.0\n\n### Upgrade steps\n\n* Remove `old.key`.\n"
+	released := []string{"flag ctl --yes", "flag ctl --keep", "key old.key", "key kept"}
+
+	lost := lostNames(released, []string{"key kept"}, upgradeStepsSince(t, "## 1.0.0", changelog))
+	if want := []string{"flag ctl --yes", "key old.key"}; !slices.Equal(lost, want) {
+		t.Errorf("lost %q, want %q", lost, want)
+	}
+}
+
+func lostNames(released, current []string, steps string) []string {
+	excused := wordsInCode(steps)
+	return slices.DeleteFunc(slices.Clone(released), func(name string) bool {
+		return slices.Contains(current, name) || excused[lastWord(name)]
+	})
+}
+
+// upgradeStepsSince returns the upgrade steps of all versions above a heading.
+func upgradeStepsSince(t *testing.T, heading, changelog string) string {
+	t.Helper()
+	newer, _, found := strings.Cut(changelog, "\n"+heading+"\n")
+	if !found {
+		t.Fatalf("CHANGELOG.md has no heading %q", heading)
+	}
+
+	var all []string
+	for version := range strings.SplitSeq(newer, "\n## ") {
+		_, steps, _ := strings.Cut(version, "\n### Upgrade steps\n")
+		all = append(all, steps)
+	}
+	return strings.Join(all, "\n")
+}
+
+// shownInManual leaves out the recording rules, pushed metrics and fields of commands that no page mentions.
+// The other kinds of names come from the help and the reference pages.
+func shownInManual(t *testing.T, names []string) []string {
+	pages, err := filepath.Glob(repo + "/docs/*.md")
+	etcdtest.OK(t, err)
+	runbooks, err := filepath.Glob(repo + "/docs/runbooks/*.md")
+	etcdtest.OK(t, err)
+	var manual strings.Builder
+	for _, page := range slices.Concat(pages, runbooks, []string{repo + "/README.md", repo + "/rules/README.md"}) {
+		manual.WriteString(fileText(t, page))
+	}
+
+	shown := wordsInCode(manual.String())
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		kind, _, _ := strings.Cut(name, " ")
+		return slices.Contains([]string{"record", "pushed", "output"}, kind) && !shown[lastWord(name)]
+	})
+}
+
+var (
+	codeInMarkdown = regexp.MustCompile("(?s)```.*?```|`[^`\n]+`")
+	wordInCode     = regexp.MustCompile(`(?:[\w./:-]|\[\]|\{\w+\})+`)
+)
+
+// wordsInCode returns the words in the code spans and blocks of Markdown, and the parts of those with dots.
+func wordsInCode(markdown string) map[string]bool {
+	words := map[string]bool{}
+	for _, code := range codeInMarkdown.FindAllString(markdown, -1) {
+		for _, word := range wordInCode.FindAllString(code, -1) {
+			word = strings.TrimSuffix(word, ":")
+			words[word] = true
+			for part := range strings.SplitSeq(word, ".") {
+				words[strings.TrimSuffix(part, "[]")] = true
+			}
+		}
+	}
+	return words
+}
+
+func lastWord(name string) string { return name[strings.LastIndex(name, " ")+1:] }

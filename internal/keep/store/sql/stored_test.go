@@ -1,0 +1,94 @@
+package sql
+
+import (
+	"bytes"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/storedtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
+)
+
+// rowsOf180 is the export of the SQLite and the PostgreSQL database that 1.8.0 has written.
+const rowsOf180 = "testdata/export-format2.jsonl"
+
+func TestStoredExportsOpenWhole(t *testing.T) {
+	for _, name := range []string{"testdata/export-format1", "testdata/export-format2"} {
+		for _, extension := range []string{".jsonl", ".csv"} {
+			t.Run(filepath.Base(name)+extension, func(t *testing.T) {
+				h := open(t, settings(filepath.Join(t.TempDir(), "history.db"), nil))
+				_, err := h.Import(t.Context(), bytes.NewReader(read(t, name+extension)))
+				ok(t, err)
+				wantRowsOf(t, name+".jsonl", h)
+			})
+		}
+	}
+}
+
+func TestStoredSQLiteDatabaseOpensWhole(t *testing.T) {
+	wantRowsOf(t, rowsOf180, open(t, settings(storedtest.Unzip(t, "testdata/history-1.8.0.db.gz"), nil)))
+}
+
+// The fixture is the output of pg_dump --inserts --no-owner --no-privileges, without comments and psql's commands.
+func TestStoredPostgreSQLDatabaseOpensWhole(t *testing.T) {
+	suite.Integration(t)
+	database := server.Database(t)
+	conn, err := pgx.Connect(t.Context(), server.URL(database.Database))
+	ok(t, err)
+	_, err = conn.Exec(t.Context(), string(read(t, "testdata/history-1.8.0.postgresql.sql")))
+	ok(t, err)
+	ok(t, conn.Close(t.Context()))
+
+	wantRowsOf(t, rowsOf180, open(t, settings("", database)))
+}
+
+// wantRowsOf checks that the history has every row of an export.
+func wantRowsOf(t *testing.T, export string, h *History) {
+	t.Helper()
+	var now bytes.Buffer
+	ok(t, h.Export(t.Context(), &now, JSONLines))
+	got, want := rowsIn(t, now.Bytes()), rowsIn(t, read(t, export))
+	if len(want) == 0 {
+		t.Errorf("%s is empty", export)
+	}
+
+	for _, row := range want {
+		if !slices.ContainsFunc(got, func(other []byte) bool { return storedtest.CheckJSONPreserved(row, other) == nil }) {
+			t.Errorf("this row is lost or changed: %s", row)
+		}
+	}
+}
+
+// rowsIn returns the rows of an export that have a time, without their format. The other rows describe the file.
+func rowsIn(t *testing.T, export []byte) [][]byte {
+	t.Helper()
+	var rows [][]byte
+	for text := range bytes.Lines(export) {
+		var row map[string]json.RawMessage
+		ok(t, json.Unmarshal(text, &row))
+		var at struct{ Time time.Time }
+		ok(t, json.Unmarshal(text, &at))
+		if at.Time.IsZero() {
+			continue
+		}
+
+		delete(row, "format")
+		text, err := json.Marshal(row)
+		ok(t, err)
+		rows = append(rows, text)
+	}
+	return rows
+}
+
+func read(t *testing.T, file string) []byte {
+	t.Helper()
+	text, err := os.ReadFile(file)
+	ok(t, err)
+	return text
+}
