@@ -51,9 +51,7 @@ func TestStoredPostgreSQLDatabaseOpensWhole(t *testing.T) {
 // wantRowsOf checks that the history has every row of an export.
 func wantRowsOf(t *testing.T, export string, h *History) {
 	t.Helper()
-	var now bytes.Buffer
-	ok(t, h.Export(t.Context(), &now, JSONLines))
-	got, want := rowsIn(t, now.Bytes()), rowsIn(t, read(t, export))
+	got, want := rowsIn(t, exported(t, h, JSONLines)), rowsIn(t, read(t, export))
 	if len(want) == 0 {
 		t.Errorf("%s is empty", export)
 	}
@@ -84,6 +82,13 @@ func rowsIn(t *testing.T, export []byte) [][]byte {
 		rows = append(rows, text)
 	}
 	return rows
+}
+
+func exported(t *testing.T, h *History, f Format) []byte {
+	t.Helper()
+	var out bytes.Buffer
+	ok(t, h.Export(t.Context(), &out, f))
+	return out.Bytes()
 }
 
 func read(t *testing.T, file string) []byte {
