@@ -2,7 +2,6 @@ package filecheck
 
 import (
 	"cmp"
-	"context"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -41,7 +40,8 @@ func AlertmanagerWithWarnings(file string) (warnings config.Problems, _ error) {
 	doubts := newAMChecker(file)
 	doubts.checkSlackChannels(top)
 	doubts.checkMail(top)
-	return doubts.problems, c.runWithTimeout(func(ctx context.Context) { c.check(ctx, top) })
+	c.check(top)
+	return doubts.problems, c.err()
 }
 
 type amChecker struct {
@@ -74,7 +74,7 @@ func (c *amChecker) parseMapping() *yaml.Node {
 	return docs[0]
 }
 
-func (c *amChecker) check(ctx context.Context, top *yaml.Node) {
+func (c *amChecker) check(top *yaml.Node) {
 	for _, key := range []string{"time_intervals", "mute_time_intervals"} {
 		c.timeIntervals = append(c.timeIntervals, yamlnode.Items(yamlnode.Get(top, key))...)
 	}
@@ -84,7 +84,7 @@ func (c *amChecker) check(ctx context.Context, top *yaml.Node) {
 	yamlnode.Walk(top, yaml.ScalarNode, "", "", c.checkSetting)
 	yamlnode.Walk(top, yaml.ScalarNode, "", "", c.checkSecretFile)
 	yamlnode.Walk(top, yaml.MappingNode, "", "", c.checkHTTPConfig)
-	c.checkTemplates(ctx, top)
+	c.checkTemplates(top)
 }
 
 // checkSetting applies the checks that depend on the name of a key.

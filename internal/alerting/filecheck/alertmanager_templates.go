@@ -1,9 +1,10 @@
 package filecheck
 
 import (
-	"context"
+	"errors"
 	"fmt"
 	htmltemplate "html/template"
+	"io"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -27,7 +28,7 @@ const maxTemplateBytes = 2 << 20
 // checkTemplates executes every template with realistic alerts. Glob patterns that match no file are reported
 // only if the templates have another problem, because Alertmanager accepts such patterns and
 // kube-prometheus-stack sets one by default.
-func (c *amChecker) checkTemplates(ctx context.Context, top *yaml.Node) {
+func (c *amChecker) checkTemplates(top *yaml.Node) {
 	list, before := yamlnode.Get(top, "templates"), len(c.problems)
 	var globs, files []string
 	unmatched := map[int]string{}
@@ -54,7 +55,7 @@ func (c *amChecker) checkTemplates(ctx context.Context, top *yaml.Node) {
 		return
 	}
 
-	c.executeTemplates(ctx, top, func(o template.Option) (*template.Template, error) { return template.FromGlobs(globs, o) })
+	c.executeTemplates(top, func(o template.Option) (*template.Template, error) { return template.FromGlobs(globs, o) })
 	if len(c.problems) > before {
 		for i, glob := range unmatched {
 			c.addProblem(yamlnode.Items(list)[i], yamlnode.IndexPath("templates", i), "%s: file not found", glob)
@@ -90,12 +91,9 @@ func isTemplate(n *yaml.Node, key string) bool {
 }
 
 // executeTemplates loads the template files, then runs every template in the receivers with sample notifications.
-func (c *amChecker) executeTemplates(ctx context.Context, top *yaml.Node, load func(template.Option) (*template.Template, error)) {
-	var parsed *texttemplate.Template
-	t, err := load(func(text *texttemplate.Template, _ *htmltemplate.Template) { parsed = text })
-	if err == nil {
-		c.sandbox, err = newSandbox(ctx, texttemplate.FuncMap(template.DefaultFuncs), parsed.Templates())
-	}
+func (c *amChecker) executeTemplates(top *yaml.Node, load func(template.Option) (*template.Template, error)) {
+	var defined definedTemplates
+	t, err := load(func(text *texttemplate.Template, html *htmltemplate.Template) { defined = definedTemplates{text, html} })
 	if err != nil {
 		c.addProblem(yamlnode.Get(top, "templates"), "templates", "%s", err)
 		return
@@ -107,19 +105,20 @@ func (c *amChecker) executeTemplates(ctx context.Context, top *yaml.Node, load f
 		return
 	}
 
+	// Many receivers may call the same endless template, and each would wait for the deadline.
+	stopped := false
 	yamlnode.Walk(receivers, yaml.ScalarNode, "receivers", "", func(n *yaml.Node, path, key string) {
-		if !isTemplate(n, key) {
+		if stopped || !isTemplate(n, key) {
 			return
 		}
-		execute := t.ExecuteTextString
-		if key == "html" {
-			execute = t.ExecuteHTMLString
-		}
 		for _, s := range sampleNotifications(t) {
-			if !c.runInSandbox(n, path, n.Value, s.data) {
+			err := runTemplate(func(out io.Writer) error { return defined.execute(out, n.Value, key == "html", s.data) })
+			if errors.Is(err, errRunaway) {
+				c.addProblem(n, path, "%s; the remaining templates were not run", err)
+				stopped = true
 				return
 			}
-			if _, err := execute(n.Value, s.data); err != nil {
+			if err != nil {
 				c.suspects.addProblem(n, path, "the template fails with %s: %s", s.name, trimTemplateError(err))
 				return
 			}

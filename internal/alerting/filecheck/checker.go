@@ -3,13 +3,11 @@
 package filecheck
 
 import (
+	"bytes"
 	"cmp"
-	"context"
-	"errors"
 	"fmt"
 	"math"
 	"slices"
-	"time"
 
 	"go.yaml.in/yaml/v4"
 
@@ -18,51 +16,13 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-const (
-	// checkTimeout is the timeout for checking a file. It bounds work that no other limit covers, such as
-	// matching regular expressions and analysing HTML templates. Real files take a fraction of a second.
-	checkTimeout = 10 * time.Second * slowdown
-	// maxProblems caps the number of reported problems, because YAML aliases can repeat one mistake many times.
-	maxProblems = 1000
-)
+// maxProblems caps the number of reported problems, because YAML aliases can repeat one mistake many times.
+const maxProblems = 1000
 
 // checker collects the problems found in one file.
 type checker struct {
 	file     string
 	problems config.Problems
-	sandbox  *sandbox // set to nil once a template exceeds a limit
-}
-
-// runWithTimeout runs the checks on a parsed file and returns the problems found. If the checks time out, their
-// goroutine is abandoned and the checker must not be used again.
-func (c *checker) runWithTimeout(checks func(context.Context)) error {
-	ctx, cancel := context.WithTimeout(context.Background(), checkTimeout)
-	defer cancel()
-
-	_, err := textfile.Await(ctx, func() (struct{}, error) {
-		checks(ctx)
-		return struct{}{}, cmp.Or(ctx.Err(), c.err())
-	})
-	if errors.Is(err, context.DeadlineExceeded) {
-		late := checker{file: c.file}
-		late.addProblem(nil, "", "checking the file and its templates timed out after %s", checkTimeout)
-		return late.err()
-	}
-	return err
-}
-
-// runInSandbox runs a node's template in the sandbox and reports whether it stayed within the limits. After the first
-// failure it runs no more templates, because many may call the same faulty template and each would exhaust
-// the limits again.
-func (c *checker) runInSandbox(n *yaml.Node, path, template string, data any) bool {
-	if c.sandbox == nil {
-		return false
-	}
-	if err := c.sandbox.run(template, data); err != nil {
-		c.addProblem(n, path, "%s; the remaining templates were not run", err)
-		c.sandbox = nil
-	}
-	return c.sandbox != nil
 }
 
 // addProblem records a problem at a node.
@@ -106,9 +66,10 @@ func (c *checker) parseDocuments() []*yaml.Node {
 		return nil
 	}
 
-	// Prometheus and Alertmanager reject some unprintable characters that our YAML parser accepts.
-	if line, column, why := textfile.Unprintable(data); why != "" {
-		c.addProblem(&yaml.Node{Line: line, Column: column}, "", "invalid YAML: %s", why)
+	// Our parser accepts these control characters, but the one in Prometheus and Alertmanager does not.
+	if at := bytes.IndexFunc(data, func(r rune) bool { return r >= 0x7f && r <= 0x9f && r != 0x85 }); at >= 0 {
+		line := 1 + bytes.Count(data[:at], []byte("\n"))
+		c.addProblem(&yaml.Node{Line: line, Column: 1}, "", "invalid YAML: control characters are not allowed")
 		return nil
 	}
 

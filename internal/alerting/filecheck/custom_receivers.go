@@ -2,7 +2,6 @@ package filecheck
 
 import (
 	"bytes"
-	"context"
 	"net/url"
 	"slices"
 	"strings"
@@ -33,7 +32,7 @@ var requiredSettings = map[string][]string{
 }
 
 // checkOwnReceivers checks the receivers in a file of custom routes.
-func (c *routesChecker) checkOwnReceivers(ctx context.Context) {
+func (c *routesChecker) checkOwnReceivers() {
 	c.checkNames(c.Top, "receivers", "receiver")
 
 	for i, receiver := range yamlnode.Items(yamlnode.Get(c.Top, "receivers")) {
@@ -54,7 +53,7 @@ func (c *routesChecker) checkOwnReceivers(ctx context.Context) {
 	}
 
 	if len(c.problems) == 0 {
-		c.executeTemplates(ctx, c.Top, c.loadTemplates)
+		c.executeTemplates(c.Top, c.loadTemplates)
 	}
 }
 

@@ -2,7 +2,6 @@ package filecheck
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"slices"
 	"strings"
@@ -50,7 +49,8 @@ func CustomRoutes(file string, a config.Alerts, templates map[string][]byte) (co
 		}
 	}
 
-	if err := c.runWithTimeout(c.check); err != nil {
+	c.check()
+	if err := c.err(); err != nil {
 		return config.CustomRoutes{}, nil, err
 	}
 	return c.CustomRoutes, c.suspects.sorted(), nil
@@ -63,14 +63,14 @@ type routesChecker struct {
 	templates map[string][]byte
 }
 
-func (c *routesChecker) check(ctx context.Context) {
+func (c *routesChecker) check() {
 	c.checkStructure()
 	if len(c.problems) > 0 {
 		return
 	}
 
 	c.checkTimeIntervals()
-	c.checkOwnReceivers(ctx)
+	c.checkOwnReceivers()
 	c.checkRoutes(c.Top, "", "")
 	c.warnUnusedReceivers()
 

@@ -39,33 +39,16 @@ func inAnnotation(template string) string {
 }
 
 func TestRunawayTemplatesAreRejected(t *testing.T) {
-	const (
-		steps, depth, size = "limit of 200000 steps", "limit of 500 levels", "limit of 32 MiB"
-		large              = `{{ $x := printf "%0100000d" 0 }}`
-	)
-	grow := func(next string) string { return `{{ $x := "<1" }}{{ range 99 }}{{ $x = ` + next + ` }}{{ end }}` }
+	const endless = "does not end within 10000 steps"
 
-	for name, c := range map[string]struct {
-		text, want       string
-		onlyAlertmanager bool
-	}{
-		"writes":             {text: `{{ range 99999999999 }}` + strings.Repeat("x", 9999) + `{{ end }}`, want: size},
-		"loops":              {text: `{{ range 99999999999 }}{{ end }}`, want: steps},
-		"recurses":           {text: `{{ block "a" . }}{{ template "a" }}{{ end }}`, want: depth},
-		"recurses in a loop": {text: `{{ block "a" . }}{{ range 2 }}{{ template "a" }}{{ end }}{{ end }}`, want: depth},
-		"doubles":            {text: grow(`print $x $x`), want: size},
-		"repeats arguments":  {text: large + `{{ print` + strings.Repeat(" $x", 5000) + ` }}`, want: size},
-		"repeats verbs":      {text: large + `{{ printf "` + strings.Repeat("%[1]s", 5000) + `" $x }}`, want: size},
-		"pads":               {text: `{{ printf "` + strings.Repeat("%[1]*[1]d", 9999) + `" 999999 }}`, want: size},
-		"matches":            {text: large + `{{ match $x "" }}`, want: size},
-		"replaces":           {text: large + `{{ reReplaceAll "" $x $x }}`, want: size},
-		"nests lists":        {text: grow(`list $x $x`) + `{{ $x }}`, want: size, onlyAlertmanager: true},
-		"grows in a method": {
-			text: grow(`(index $.Alerts 0).Labels.Names.Join $x`), want: size, onlyAlertmanager: true,
+	for name, c := range map[string]struct{ text, inReceiver, inRule string }{
+		"writes": {
+			text:       `{{ range 99999999999 }}` + strings.Repeat("x", 9999) + `{{ end }}`,
+			inReceiver: "limit of 32 MiB", inRule: endless,
 		},
-		"joins": {
-			text: large + `{{ join $x (stringSlice` + strings.Repeat(` ""`, 5000) + `) }}`,
-			want: size, onlyAlertmanager: true,
+		"recurses": {
+			text:       `{{ block "a" . }}{{ template "a" }}{{ end }}`,
+			inReceiver: "exceeded maximum template depth", inRule: endless,
 		},
 		"ends": {text: `{{ range $i := 1000 }}{{ if eq $i 5 }}{{ continue }}{{ end }}{{ printf "%*d" 9 $i }}{{ end }}`},
 	} {
@@ -74,12 +57,16 @@ func TestRunawayTemplatesAreRejected(t *testing.T) {
 			writeFile(t, file, `{{ define "mine" }}`+c.text+`{{ end }}`)
 			inFile := "templates: ['" + file + "']\n" + inReceiver("html", `{{ template "mine" . }}`)
 
-			expect(t, filecheck.Alertmanager, inReceiver("text", c.text), c.want)
-			expect(t, filecheck.Alertmanager, inFile, c.want)
-			if !c.onlyAlertmanager {
-				expect(t, checkRules, inAnnotation(c.text), c.want)
-			}
+			expect(t, filecheck.Alertmanager, inReceiver("text", c.text), c.inReceiver)
+			expect(t, filecheck.Alertmanager, inFile, c.inReceiver)
+			expect(t, checkRules, inAnnotation(c.text), c.inRule)
 		})
+	}
+}
+
+func TestTemplatesMayUseRouteLabels(t *testing.T) {
+	for _, key := range []string{"text", "html"} {
+		expect(t, filecheck.Alertmanager, inReceiver(key, `{{ routeLabels "team" }}`), "")
 	}
 }
 

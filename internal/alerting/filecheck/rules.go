@@ -1,7 +1,6 @@
 package filecheck
 
 import (
-	"context"
 	"slices"
 	"strings"
 
@@ -20,8 +19,8 @@ import (
 // bundled rules, exists. The returned error is a config.Problems. A file without problems may have warnings.
 func Rules(file string, metric func(name string) bool) (warnings []error, _ error) {
 	c := &ruleChecker{checker: checker{file: file}, doubts: checker{file: file}, metricExists: metric, recorded: map[string]bool{}}
-	docs := c.parseDocuments()
-	if err := c.runWithTimeout(func(ctx context.Context) { c.check(ctx, docs) }); err != nil {
+	c.check(c.parseDocuments())
+	if err := c.err(); err != nil {
 		return nil, err
 	}
 
@@ -31,11 +30,7 @@ func Rules(file string, metric func(name string) bool) (warnings []error, _ erro
 	return warnings, nil
 }
 
-func (c *ruleChecker) check(ctx context.Context, docs []*yaml.Node) {
-	if err := c.prepareTemplates(ctx); err != nil {
-		c.addProblem(nil, "", "%s", err)
-	}
-
+func (c *ruleChecker) check(docs []*yaml.Node) {
 	for i, doc := range docs {
 		if i > 0 && yamlnode.Text(doc, "kind") == "" {
 			c.addProblem(doc, "", "Prometheus reads only the first document of a rule file")

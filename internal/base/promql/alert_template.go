@@ -38,8 +38,8 @@ type vmalertAlert struct {
 }
 
 // CheckTemplate expands text as a label or annotation of a sample alert. It returns an error if neither Prometheus
-// nor vmalert can expand it for any alert. Any other failure is returned as a doubt, because it may be due to the
-// sample. Branches that the sample does not take are only parsed.
+// nor vmalert can expand it for any alert, or if it does not end. Any other failure is returned as a doubt, because
+// it may be due to the sample. Branches that the sample does not take are only parsed.
 func CheckTemplate(text string) (doubt string, err error) {
 	data := sampleAlert(text)
 	inPrometheus := expand(TemplateVariables+text, nil, data)
@@ -53,7 +53,7 @@ func CheckTemplate(text string) (doubt string, err error) {
 	}
 
 	reason := explain(inVMAlert)
-	if _, parsed := errors.AsType[template.ExecError](inVMAlert); !parsed && !errors.Is(inVMAlert, errEndless) {
+	if _, parsed := errors.AsType[template.ExecError](inVMAlert); !parsed {
 		return "", errors.New(reason)
 	}
 

@@ -36,7 +36,6 @@ var doubtfulButSound = map[string]string{
 	`{{ define "x" }}{{ .Status }}{{ end }}{{ if $labels.absent }}{{ template "x" . }}{{ end }}`: "field Status",
 	`{{ index $labels.id 3 }}`:                                                                   "out of range",
 	`{{ printf "%d" $value }}`:                                                                   "does not suit",
-	`{{ range 20000 }}{{ continue }}{{ end }}`:                                                   "does not end",
 	`{{ $x := args 1 }}{{ range 99 }}{{ $x = args $x $x }}{{ end }}`:                             "too complex",
 }
 
