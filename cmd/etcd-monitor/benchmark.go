@@ -161,7 +161,7 @@ func (f *benchmarkFlags) run(ctx context.Context, kind string, stdout, stderr io
 		return gateway.Delete(ctx, c.Cluster.Name, c.Type)
 	}
 
-	if err := f.checkOutput(ctx); err != nil {
+	if err := f.checkOutput(); err != nil {
 		return err
 	}
 	emptyReport := benchmark.Report{Cluster: c.Cluster.Name, Type: c.Type}
@@ -206,7 +206,7 @@ func (f *benchmarkFlags) finish(ctx context.Context, r benchmark.Report, g bench
 
 	var outputErr error
 	if r.Schema != "" {
-		outputErr = errors.Join(f.print(r, stdout), f.store(ctx, r))
+		outputErr = errors.Join(f.print(r, stdout), f.store(r))
 	}
 	pushErr := pushReport(ctx, g, r, stderr)
 	return errors.Join(f.exitError(ctx, r, runErr, pushErr), outputErr)

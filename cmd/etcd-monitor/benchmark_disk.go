@@ -55,7 +55,7 @@ func (f *diskFlags) run(ctx context.Context, stdout, stderr io.Writer) error {
 	if f.push.delete {
 		return dest.gateway.Delete(ctx, dest.cluster, dest.kind)
 	}
-	if err := f.checkOutput(ctx); err != nil {
+	if err := f.checkOutput(); err != nil {
 		return err
 	}
 
@@ -149,7 +149,7 @@ func (f *diskFlags) finishDisk(ctx context.Context, r *diskbench.Report, dest di
 	result := r.ForPush(dest.cluster, dest.kind)
 	pushErr := pushReport(ctx, dest.gateway, result, stderr)
 	if measured {
-		outputErr = errors.Join(outputErr, f.store(ctx, r))
+		outputErr = errors.Join(outputErr, f.store(r))
 	}
 
 	return errors.Join(f.exitError(ctx, result, runErr, pushErr), outputErr)

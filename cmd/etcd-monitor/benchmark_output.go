@@ -8,8 +8,11 @@ import (
 	"fmt"
 	"io"
 	"net/url"
+	"os"
+	"path/filepath"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/alecthomas/kingpin/v2"
 
@@ -121,18 +124,24 @@ func (f *pushFlags) noEffect(g benchmark.Gateway) []cli.NoEffectRule {
 
 // checkOutput verifies that the report file can be written, so that a bad path fails before the benchmark
 // runs.
-func (f *benchmarkFlags) checkOutput(ctx context.Context) error {
+func (f *benchmarkFlags) checkOutput() error {
 	if f.output == "" {
 		return nil
 	}
+	if _, err := os.Stat(filepath.Dir(f.output)); err != nil {
+		return outputError(err)
+	}
 
-	var trial disk.Batch
-	defer trial.Close()
-	return outputError(trial.Update(ctx, f.outputFile(nil)))
+	// With --output=/dev/stdout >>log, writing the report would empty the log.
+	file, _ := os.Stat(f.output)
+	if stdout, err := os.Stdout.Stat(); err == nil && stdout.Mode().IsRegular() && os.SameFile(file, stdout) {
+		return outputError(fmt.Errorf("%s is the standard output: use --format=json instead", f.output))
+	}
+	return outputError(disk.CheckWritable(f.output))
 }
 
 // store writes the report to the file that --output names, if any.
-func (f *benchmarkFlags) store(ctx context.Context, r printable) error {
+func (f *benchmarkFlags) store(r printable) error {
 	if f.output == "" {
 		return nil
 	}
@@ -141,19 +150,7 @@ func (f *benchmarkFlags) store(ctx context.Context, r printable) error {
 	if err := r.WriteJSON(&text); err != nil {
 		return outputError(err)
 	}
-
-	var batch disk.Batch
-	defer batch.Close()
-	if err := batch.Update(ctx, f.outputFile(text.Bytes())); err != nil {
-		return outputError(err)
-	}
-	return outputError(batch.Commit())
-}
-
-// outputFile describes the report file. A hard link to an earlier report keeps its content, because it may be
-// the baseline of a comparison.
-func (f *benchmarkFlags) outputFile(text []byte) disk.File {
-	return disk.File{Path: f.output, Text: text, Mode: 0o644, IgnoreUmask: true, BreakHardLinks: true}
+	return outputError(os.WriteFile(f.output, text.Bytes(), 0o644))
 }
 
 func outputError(err error) error {
@@ -213,8 +210,8 @@ func readReport(name string) (benchmark.Report, error) {
 	if err != nil {
 		return benchmark.Report{}, err
 	}
-	if line, column := textfile.InvalidUTF8(text); line > 0 {
-		return benchmark.Report{}, fmt.Errorf("%s:%d:%d: invalid UTF-8: save the file as UTF-8", name, line, column)
+	if !utf8.Valid(text) { // encoding/json would replace the bytes in silence.
+		return benchmark.Report{}, fmt.Errorf("%s: invalid UTF-8: save the file as UTF-8", name)
 	}
 	r, err := benchmark.ReadReport(bytes.NewReader(text))
 	if err != nil {

@@ -6,16 +6,15 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
 
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/etcd-monitor/etcd-monitor/dashboards"
-	"github.com/etcd-monitor/etcd-monitor/internal/base/disk"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
+	"github.com/etcd-monitor/etcd-monitor/internal/show/bundle"
 )
 
 func addRenderDashboards(render *kingpin.CmdClause, runbooks *string) command {
@@ -42,7 +41,7 @@ func addRenderDashboards(render *kingpin.CmdClause, runbooks *string) command {
 		case *out != "" && *name != "":
 			return cli.UsageError(errors.New("NAME and --out cannot be combined: use NAME to print one dashboard, or --out to write them all"))
 		case *out != "":
-			return writeDashboards(ctx, stdout, all, *out, render)
+			return writeDashboards(stdout, all, *out, render)
 		}
 
 		text, err := render(*name)
@@ -62,34 +61,20 @@ func dashboardNames(all []dashboards.Dashboard) string {
 }
 
 // writeDashboards writes all dashboards to a directory and prints the file names.
-func writeDashboards(ctx context.Context, stdout io.Writer, all []dashboards.Dashboard, dir string, render func(name string) ([]byte, error)) error {
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return err
-	}
-
-	var batch disk.Batch
-	defer batch.Close()
-
-	var files []string
+func writeDashboards(stdout io.Writer, all []dashboards.Dashboard, dir string, render func(name string) ([]byte, error)) error {
+	var files []bundle.File
 	for _, d := range all {
 		text, err := render(d.Name)
 		if err != nil {
 			return err
 		}
-
-		file := filepath.Join(dir, d.Name+".json")
-		if err := disk.CheckWritable(file); err != nil {
-			return err
-		}
-		if err := batch.Update(ctx, disk.File{Path: file, Text: text, Mode: 0o644}); err != nil {
-			return err
-		}
-		files = append(files, file)
+		files = append(files, bundle.File{Name: d.Name + ".json", Text: text})
 	}
-	if err := batch.Commit(); err != nil {
+	if err := bundle.Write(dir, files); err != nil {
 		return err
 	}
 
-	_, err := fmt.Fprintln(stdout, strings.Join(files, "\n"))
+	paths := lists.Map(files, func(f bundle.File) string { return filepath.Join(dir, f.Name) })
+	_, err := fmt.Fprintln(stdout, strings.Join(paths, "\n"))
 	return err
 }

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"os"
 	"syscall"
+
+	"golang.org/x/sys/unix"
 )
 
 // Rename renames a file, replacing the destination if it exists.
@@ -30,14 +32,6 @@ func Full(err error) bool {
 	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
 }
 
-// openPipe opens a named pipe for writing. It returns ENXIO if the pipe has no reader.
-func openPipe(path string) (*os.File, error) {
-	fd, err := syscall.Open(path, syscall.O_WRONLY|syscall.O_NONBLOCK|syscall.O_CLOEXEC, 0)
-	if err != nil {
-		return nil, err
-	}
-	if err := syscall.SetNonblock(fd, false); err != nil {
-		return nil, errors.Join(err, syscall.Close(fd))
-	}
-	return os.NewFile(uintptr(fd), path), nil
-}
+// Lock waits until no other process has locked the file, and locks it until it is closed. It does nothing on a
+// file system without locks.
+func Lock(file *os.File) { _ = unix.Flock(int(file.Fd()), unix.LOCK_EX) }

@@ -66,5 +66,8 @@ func Full(err error) bool {
 		errors.Is(err, windows.ERROR_DISK_QUOTA_EXCEEDED)
 }
 
-// openPipe opens a named pipe for writing.
-func openPipe(path string) (*os.File, error) { return os.OpenFile(path, os.O_WRONLY, 0) }
+// Lock does nothing on Windows, where a lock would also keep readers out.
+func Lock(*os.File) {}
+
+// keepAccess has nothing to do on Windows, where files inherit their permissions from the directory.
+func keepAccess(*os.File, string, bool) error { return nil }

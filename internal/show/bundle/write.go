@@ -21,29 +21,24 @@ func Write(dir string, files []File) error {
 	}
 	defer func() { _ = root.Close() }()
 
-	var batch disk.Batch
-	defer batch.Close()
-
+	var all []disk.File
 	for _, file := range files {
-		mode, dirMode := os.FileMode(0o644), os.FileMode(0o755)
+		dirMode := os.FileMode(0o755)
 		if file.Secret {
-			mode, dirMode = 0o600, 0o700
+			dirMode = 0o700
 		}
 		if err := makeWay(root, file.Name, dirMode); err != nil {
 			return fmt.Errorf("write to %s: %w", dir, err)
 		}
-
-		// The file is recreated so that no other process can hold a secret open from before its permissions
-		// were restricted.
-		err := batch.Recreate(root, disk.File{Path: file.Name, Text: file.Text, Mode: mode, KeepReaders: file.Secret})
-		if errors.Is(err, disk.ErrReadersLost) {
-			return fmt.Errorf("%w, so Alertmanager could no longer read it: put the secret into a file of its own, and use the _file form of its key", err)
-		}
-		if err != nil {
-			return err
-		}
+		all = append(all, disk.File{Path: file.Name, Text: file.Text, Secret: file.Secret})
 	}
-	return batch.Commit()
+
+	err = disk.Replace(root, all)
+	if errors.Is(err, disk.ErrReadersLost) {
+		return fmt.Errorf("%w, so its readers would lose it: render as its owner or, "+
+			"if it is a secret, put that into a file of its own and use the _file form of its key", err)
+	}
+	return err
 }
 
 // makeWay creates the directory for a file. It removes an empty directory that has the file's name, which Docker
