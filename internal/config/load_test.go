@@ -293,12 +293,10 @@ func TestProblemsAreSortedAndTruncated(t *testing.T) {
 	}
 }
 
-// TestLoadHandlesBOMsAndReportsCodeFences checks that UTF-8 and UTF-16 files with a byte order mark load, and
-// that the error for a pasted Markdown code fence names the fence.
-func TestLoadHandlesBOMsAndReportsCodeFences(t *testing.T) {
+func TestLoadHandlesByteOrderMarks(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "monitor.yml")
 	for text, want := range map[string]string{
-		"\xff\xfea\x00p\x00i\x00:\x00": "<nil>", "\ufeffapi: {port: 1}\r\n": "<nil>", "```yaml\napi: {port: 1}\n```\n": file + ": line 1, column 1: the text begins with a Markdown code fence",
+		"\xff\xfea\x00p\x00i\x00:\x00": "<nil>", "\ufeffapi: {port: 1}\r\n": "<nil>", "```yaml\napi: {port: 1}\n```\n": file + ":1:1: invalid YAML",
 	} {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)

@@ -2,7 +2,6 @@ package config
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -43,9 +42,6 @@ func parseYAML(file string, data []byte) (*yaml.Node, *Problem) {
 	if len(data) > MaxFile {
 		return fail(0, 0, "the file is larger than 1 MiB")
 	}
-	if line, column := textfile.InvalidUTF8(data); line > 0 {
-		return fail(line, column, "invalid UTF-8: save the file as UTF-8")
-	}
 	if n := estimateNodes(data); n > maxNodes {
 		return fail(0, 0, "the file has too many entries: found %d, but the maximum is %d", n, maxNodes)
 	}
@@ -55,7 +51,7 @@ func parseYAML(file string, data []byte) (*yaml.Node, *Problem) {
 	switch {
 	case err != nil:
 		line, column, message := DescribeYAMLError(data, err)
-		return fail(line, column, "invalid YAML: %s", redact(message))
+		return fail(line, column, "invalid YAML: %s", message)
 	case len(docs) > 1:
 		return fail(docs[1].Line, docs[1].Column, "a second document begins here: a configuration file must have only one")
 	case len(docs) == 0, len(docs[0].Content) == 0, docs[0].Content[0].Tag == "!!null" && docs[0].Content[0].Value == "":
@@ -73,39 +69,25 @@ func parseYAML(file string, data []byte) (*yaml.Node, *Problem) {
 }
 
 // DescribeYAMLError returns the position and a description of err, an error that ParseYAMLDocuments returned
-// for data. The line is 0 if it is unknown.
+// for data. The line is 0 if it is unknown. The description quotes no value.
 func DescribeYAMLError(data []byte, err error) (line, column int, message string) {
 	bad, ok := errors.AsType[*yaml.LoadError](err)
 	if !ok {
-		return 0, 0, err.Error()
+		return 0, 0, RedactYAMLError(err.Error())
 	}
-	if line, column, why := textfile.Unprintable(data); why != "" && bad.Mark.Line == 0 {
-		return line, column, why
+
+	message = RedactYAMLError(bad.Message)
+	if bad.Stage == yaml.ReaderStage { // It counts only bytes.
+		before := data[:min(bad.Mark.Index, len(data))]
+		return 1 + bytes.Count(before, []byte("\n")), len(before) - bytes.LastIndexByte(before, '\n'), message
 	}
 
 	// For an unterminated construct, the line where it begins is more helpful than the line where the parser
 	// detected the error.
-	message = bad.Message
 	if bad.ContextMark.Line > 0 && bad.ContextMark.Line < bad.Mark.Line {
 		message += fmt.Sprintf(" (%s that begins at line %d)", strings.TrimPrefix(bad.ContextMsg, "while "), bad.ContextMark.Line)
 	}
-	if why := cmp.Or(textfile.ExplainParseError(data, bad.Mark.Line), textfile.ExplainParseError(data, bad.ContextMark.Line)); why != "" {
-		message += ": " + why
-	}
 	return bad.Mark.Line, bad.Mark.Column, message
-}
-
-// SyntaxError returns an error with a line and column if text is not valid YAML. Use it when another parser
-// has rejected the text, possibly without giving a position.
-func SyntaxError(text []byte) error {
-	line, column, why := textfile.Unprintable(text)
-	if _, err := ParseYAMLDocuments(text, 1); err != nil && why == "" {
-		line, column, why = DescribeYAMLError(text, err)
-	}
-	if line == 0 {
-		return nil
-	}
-	return fmt.Errorf("line %d, column %d: invalid YAML: %s", line, column, why)
 }
 
 // MisleadingChar finds the first key or value under n that contains a misleading character, such as a curly quote
@@ -114,8 +96,8 @@ func SyntaxError(text []byte) error {
 func MisleadingChar(n *yaml.Node) (line, column int, message string) {
 	const quoted = yaml.DoubleQuotedStyle | yaml.SingleQuotedStyle | yaml.LiteralStyle | yaml.FoldedStyle
 	if n.Kind == yaml.ScalarNode && n.Style&quoted == 0 {
-		if offset, why := textfile.FindLookalike(n.Value); why != "" {
-			return n.Line, n.Column + offset, why + `, or put the text in "quotes" if the character is intentional`
+		if why := textfile.FindLookalike(n.Value); why != "" {
+			return n.Line, n.Column, why + `, or put the text in "quotes" if the character is intentional`
 		}
 	}
 	for _, child := range n.Content {
@@ -126,18 +108,10 @@ func MisleadingChar(n *yaml.Node) (line, column int, message string) {
 	return 0, 0, ""
 }
 
-// CheckMisleadingChars returns an error for the first misleading character in a YAML text (see
-// MisleadingChar), or for a character that makes the text invalid. It returns nil if there is neither.
+// CheckMisleadingChars is [MisleadingChar] for a text that another parser has accepted.
 func CheckMisleadingChars(text []byte) error {
 	var doc yaml.Node
-	if err := yaml.Unmarshal(text, &doc); err != nil {
-		if bad, ok := errors.AsType[*yaml.LoadError](err); ok {
-			if why := textfile.ExplainParseError(text, bad.Mark.Line); why != "" {
-				return errors.New(why)
-			}
-		}
-		return nil // the caller's parser describes the error
-	}
+	_ = yaml.Unmarshal(text, &doc) // Whether it is valid is for the caller's parser to say.
 	if line, column, why := MisleadingChar(&doc); why != "" {
 		return fmt.Errorf("line %d, column %d: %s", line, column, why)
 	}
@@ -185,16 +159,8 @@ func estimateNodes(data []byte) int {
 // file expensive to process, and errors hard to locate.
 const noAliasesMessage = "anchors and aliases are not supported: repeat the value, or quote it if it begins with & or *"
 
-var unknownAnchorPattern = lazyregexp.New(`^unknown anchor .* referenced`)
+// excerpt matches the places where the YAML parsers' errors quote the file.
+var excerpt = lazyregexp.New("(?s)(anchor|character) '.*'| `.*`| \\(value: .*|(invalid map key): .*")
 
-// redact removes excerpts of the file, which may contain secrets, from a parser error message.
-func redact(message string) string {
-	if unknownAnchorPattern.MatchString(message) {
-		return noAliasesMessage
-	}
-	message, _, _ = strings.Cut(message, "\n")
-	if i := strings.Index(message, " (value: "); i >= 0 {
-		message = message[:i]
-	}
-	return message
-}
+// RedactYAMLError removes excerpts of the file, which may be secrets, from a YAML parser's message.
+func RedactYAMLError(message string) string { return excerpt.ReplaceAllString(message, "$1$2") }

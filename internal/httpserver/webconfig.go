@@ -51,11 +51,10 @@ func (f *configFile) read() (*web.Config, error) {
 		TLSConfig:  web.TLSConfig{MinVersion: tls.VersionTLS12, MaxVersion: tls.VersionTLS13},
 		HTTPConfig: web.HTTPConfig{HTTP2: true},
 	}
-	err = yaml.UnmarshalStrict(text, c)
-	if err != nil {
-		err = cmp.Or(config.SyntaxError(text), err)
+	if err := yaml.UnmarshalStrict(text, c); err != nil {
+		return nil, fmt.Errorf("web configuration %s: %s", f.path, config.RedactYAMLError(err.Error()))
 	}
-	if err := cmp.Or(config.CheckMisleadingChars(text), err); err != nil {
+	if err := config.CheckMisleadingChars(text); err != nil {
 		return nil, fmt.Errorf("web configuration %s: %w", f.path, err)
 	}
 	if err := checkHeaders(c.HTTPConfig.Header); err != nil {
@@ -100,13 +99,8 @@ func tlsConfig(c web.TLSConfig) (*tls.Config, error) {
 	}
 
 	settings, err := web.ConfigToTLSConfig(&c)
-	if err != nil && c.TLSCert != "" && c.TLSKey != "" {
-		if _, why := textfile.KeyPair([]byte(c.TLSCert), []byte(c.TLSKey)); why != nil {
-			return nil, fmt.Errorf("load certificate %s with key %s: %w", certFile, keyFile, why)
-		}
-	}
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("set up TLS with certificate %s and key %s: %w", certFile, keyFile, err)
 	}
 
 	// The toolkit's check of client_allowed_sans panics without a certificate. If one is required, crypto/tls
@@ -132,7 +126,7 @@ func (f *configFile) checkNotEmpty() error {
 	}
 	var sections map[string]any
 	if err := yaml.Unmarshal(text, &sections); err != nil {
-		return fmt.Errorf("web configuration %s: %w", f.path, err)
+		return fmt.Errorf("web configuration %s: %s", f.path, config.RedactYAMLError(err.Error()))
 	}
 
 	lacks := ""

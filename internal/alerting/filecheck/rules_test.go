@@ -114,6 +114,8 @@ func TestCheckRulesInManifests(t *testing.T) {
 		{"a List", list("List", "{kind: Secret}\n", good), ""},
 		{"in a List", list("List", "{kind: Secret}\n", good, bad), "items[2].spec.groups[0].rules[0].expr: there is no metric"},
 		{"in a typed list", list("PrometheusRuleList", bad), "items[0].spec.groups[0].rules[0].expr: there is no metric"},
+		{"a control character", good + "# \u0093\n", "control characters are not allowed"},
+		{"a secret that looks like an alias", good + "---\na: *hunter2\n", "unknown anchor referenced"},
 		{"a broken document", good + "---\na: [\n", "invalid YAML"},
 		{"no rules", service, "has no rules"},
 		{"nothing", "", "has no rules"},

@@ -2,7 +2,6 @@ package textfile
 
 import (
 	"bytes"
-	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
@@ -71,48 +70,9 @@ func Certificates(text []byte) ([]*x509.Certificate, error) {
 		certs = append(certs, x)
 	}
 	if len(certs) == 0 {
-		return nil, errors.New("no certificate found" + cmp.Or(unexpectedBlockHint(blocks), conversionHint(text)))
+		return nil, errors.New("no certificate found in PEM format")
 	}
 	return certs, nil
-}
-
-// conversionHint returns an error suffix that explains how to convert a non-PEM certificate or key to PEM. It
-// returns "" if the format is not recognised.
-func conversionHint(text []byte) string {
-	switch {
-	case bytes.HasPrefix(text, []byte("LS0tLS1")): // "-----"
-		return ": the file is base64-encoded, as in a Kubernetes Secret; decode it with base64 -d"
-	case bytes.HasPrefix(text, []byte{0xfe, 0xed, 0xfe, 0xed}):
-		return ": the file is a Java keystore; export the certificates and the key as PEM"
-	}
-
-	// The binary formats are all ASN.1 sequences, and differ in their first element.
-	const sequence, integer, identifier = "\x30", "\x02\x01", "\x06"
-	switch first := asn1SequenceBody(string(text)); {
-	case strings.HasPrefix(first, integer+"\x03"):
-		return ": the file is in PKCS #12 format (.pfx, .p12); convert it with openssl pkcs12 -nodes -in OLD -out NEW"
-	case strings.HasPrefix(first, integer), strings.HasPrefix(asn1SequenceBody(first), identifier):
-		return ": the file is a key in DER format; convert it with openssl pkey -inform der -in OLD -out NEW"
-	case strings.HasPrefix(first, identifier):
-		return ": the file is in PKCS #7 format (.p7b); convert it with openssl pkcs7 -print_certs -inform der -in OLD -out NEW"
-	case strings.HasPrefix(first, sequence) && text[1] >= 0x80: // a short length would be text starting with "0"
-		return ": the file is a certificate in DER format; convert it with openssl x509 -inform der -in OLD -out NEW"
-	}
-	return ""
-}
-
-// asn1SequenceBody returns the bytes after the header of an ASN.1 sequence, or "" if der is not a sequence. It
-// avoids package asn1, which would reject input that Text has altered, and the indefinite lengths in some
-// PKCS #12 files.
-func asn1SequenceBody(der string) string {
-	if len(der) < 2 || der[0] != 0x30 {
-		return ""
-	}
-	header := 2
-	if der[1] > 0x80 { // Long form: the low 7 bits give the size of the length field.
-		header += int(der[1] - 0x80)
-	}
-	return der[min(header, len(der)):]
 }
 
 // MaxPEMBytes is the maximum size of a file with certificates or keys, in bytes.
@@ -183,7 +143,7 @@ func normalisePEM(text []byte) ([]byte, error) {
 		}
 	}
 	if len(blocks) == 0 {
-		return nil, errors.New("no certificate or key found in PEM format" + conversionHint(text))
+		return nil, errors.New("no certificate or key found in PEM format")
 	}
 	return plain.Bytes(), nil
 }
@@ -197,47 +157,7 @@ func KeyPair(cert, key []byte) (tls.Certificate, error) {
 	if key, err = normalisePEM(key); err != nil {
 		return tls.Certificate{}, fmt.Errorf("invalid key file: %w", err)
 	}
-	return parseKeyPair(cert, key)
-}
-
-// parseKeyPair calls tls.X509KeyPair on the output of normalisePEM, and replaces its errors with messages that explain the fix.
-func parseKeyPair(cert, key []byte) (tls.Certificate, error) {
-	c, err := tls.X509KeyPair(cert, key)
-	if err == nil {
-		return c, nil
-	}
-
-	blocks, _ := PEM(key) // cannot fail: normalisePEM encoded the key
-	_, noCert := Certificates(cert)
-	noKey := !bytes.Contains(key, []byte("PRIVATE KEY-----"))
-	switch {
-	case noCert != nil && noKey && bytes.Contains(cert, []byte("PRIVATE KEY-----")):
-		return c, errors.New("the certificate and the key are swapped")
-	case noCert != nil:
-		return c, fmt.Errorf("invalid certificate file: %w", noCert)
-	case noKey:
-		return c, errors.New("invalid key file: no private key found" + unexpectedBlockHint(blocks))
-	case bytes.Contains(key, []byte("ENCRYPTED")):
-		return c, errors.New("the private key is encrypted: remove its passphrase with openssl pkey -in OLD -out NEW")
-	case bytes.Contains(key, []byte("OPENSSH")):
-		return c, errors.New("the private key is in OpenSSH format: use the certificate's own key, in PKCS #8 format")
-	case strings.Contains(err.Error(), "does not match"):
-		return c, errors.New("the private key does not match the certificate: " +
-			"use the matching key, and put the leaf certificate before any CA certificates")
-	}
-	return c, fmt.Errorf("the private key is damaged or of an unsupported type: expected RSA, Ed25519, or ECDSA on a named NIST curve (%w)", err)
-}
-
-// unexpectedBlockHint returns an error suffix that describes the unexpected PEM blocks in a file, or "" if there are
-// no blocks.
-func unexpectedBlockHint(blocks []*pem.Block) string {
-	switch {
-	case len(blocks) == 0:
-		return ""
-	case blocks[0].Type == "PKCS7":
-		return ": the file is in PKCS #7 format (.p7b); convert it with openssl pkcs7 -print_certs -in OLD -out NEW"
-	}
-	return fmt.Sprintf(": the file begins with a PEM block of type %.40q", blocks[0].Type)
+	return tls.X509KeyPair(cert, key)
 }
 
 // ReadKeyPair is KeyPair for files.
@@ -250,5 +170,5 @@ func ReadKeyPair(certFile, keyFile string) (tls.Certificate, error) {
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	return parseKeyPair(cert, key)
+	return tls.X509KeyPair(cert, key)
 }

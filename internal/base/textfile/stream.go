@@ -7,8 +7,15 @@ import (
 	"io"
 
 	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 )
+
+// NewReader returns a reader that strips a byte-order mark from r, and converts the UTF-16 that it announces to
+// UTF-8. All other bytes pass through, because a secret or a key in etcd may contain any.
+func NewReader(r io.Reader) io.Reader {
+	return transform.NewReader(r, unicode.BOMOverride(transform.Nop))
+}
 
 // Records is a reader for an unbounded stream of size-limited records. The input is decoded as by NewReader
 // and must then be valid UTF-8.

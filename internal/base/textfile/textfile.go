@@ -1,5 +1,5 @@
-// Package textfile reads user-written files as editors, shells and spreadsheets save them: in UTF-8 or
-// UTF-16, with or without a byte-order mark, and with any system's line endings.
+// Package textfile reads user-written files as editors, shells and spreadsheets save them: in UTF-8, or
+// in UTF-16 with a byte-order mark, and with any system's line endings.
 package textfile
 
 import (
@@ -86,13 +86,10 @@ func Text(data []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !bytes.ContainsRune(text, '\n') { // classic Mac OS line endings
+
+	// Without this, a batch with CR line endings that begins with a comment does nothing, and succeeds.
+	if !bytes.ContainsRune(text, '\n') {
 		text = bytes.ReplaceAll(text, []byte("\r"), []byte("\n"))
-	}
-	// Allow a code fence in PEM files, where text outside the blocks is ignored.
-	if first := bytes.TrimLeft(text, " \r\n"); bytes.HasPrefix(first, []byte("```")) && !bytes.Contains(text, []byte(pemBeginMarker)) {
-		line := 1 + bytes.Count(text[:len(text)-len(first)], []byte("\n"))
-		return nil, fmt.Errorf("line %d, column 1: the text begins with a Markdown code fence (```): remove the opening and closing fences", line)
 	}
 	return text, nil
 }

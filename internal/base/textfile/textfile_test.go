@@ -24,12 +24,9 @@ import (
 )
 
 // utf16Of encodes text as Windows does, with low bytes first or last.
-func utf16Of(text string, mark, bigEndian bool) string {
+func utf16Of(text string, bigEndian bool) string {
 	var out []byte
-	if mark {
-		text = "\ufeff" + text
-	}
-	for _, u := range utf16.Encode([]rune(text)) {
+	for _, u := range utf16.Encode([]rune("\ufeff" + text)) {
 		if bigEndian {
 			out = append(out, byte(u>>8), byte(u))
 		} else {
@@ -42,8 +39,7 @@ func utf16Of(text string, mark, bigEndian bool) string {
 func TestEncodingAndLineEndingsAreNormalised(t *testing.T) {
 	const want = "kind: ü\nname: 漢\n"
 	for name, data := range map[string]string{
-		"UTF-8": want, "with mark": "\ufeff" + want, "UTF-16": utf16Of(want, true, false), "UTF-16, big-endian": utf16Of(want, true, true),
-		"UTF-16 without mark": utf16Of(want, false, false), "UTF-16, big-endian, without mark": utf16Of(want, false, true),
+		"UTF-8": want, "with mark": "\ufeff" + want, "UTF-16": utf16Of(want, false), "UTF-16, big-endian": utf16Of(want, true),
 		"old Mac": strings.ReplaceAll(want, "\n", "\r"),
 	} {
 		if got, err := Text([]byte(data)); err != nil || string(got) != want {
@@ -51,17 +47,11 @@ func TestEncodingAndLineEndingsAreNormalised(t *testing.T) {
 		}
 	}
 	for data, want := range map[string]string{
-		"": "", "a": "a", "\xff": "\xff", "a\r\nb\r\n": "a\r\nb\r\n", "-----BEGIN X-----\n": "-----BEGIN X-----\n", "```\n-----BEGIN X-----\n": "```\n-----BEGIN X-----\n",
+		"": "", "a": "a", "\xff": "\xff", "a\r\nb\r\n": "a\r\nb\r\n", "-----BEGIN X-----\n": "-----BEGIN X-----\n",
+		"```password": "```password", "PK\x03\x04": "PK\x03\x04", "a\x00b\x00": "a\x00b\x00",
 	} {
 		if got, err := Text([]byte(data)); err != nil || string(got) != want {
 			t.Errorf("%q: %q, %v", data, got, err)
-		}
-	}
-	for data, want := range map[string]string{
-		"\xff\xfe\x00\x00a\x00\x00\x00": "UTF-32", "\n```yaml\na: 1\n```\n": "line 2, column 1: the text begins with a Markdown code fence",
-	} {
-		if _, err := Text([]byte(data)); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: %v, want %s", data, err, want)
 		}
 	}
 }
@@ -147,8 +137,8 @@ func TestCertificateBundleParsesFullyOrFails(t *testing.T) {
 		"one damaged":               {a + strings.Replace(b, "M", "N", 3), 0, "cannot parse"},
 		"only a key":                {key, 0, "no certificate found"},
 		"empty":                     {"", 0, "no certificate found"},
-		"base64":                    {base64.StdEncoding.EncodeToString([]byte(a)), 0, "decode it with base64 -d"},
-		"DER":                       {string(der.Bytes), 0, "openssl x509 -inform der"},
+		"base64":                    {base64.StdEncoding.EncodeToString([]byte(a)), 0, "in PEM format"},
+		"DER":                       {string(der.Bytes), 0, "in PEM format"},
 	} {
 		text, err := Text([]byte(c.text))
 		if err != nil {
@@ -162,39 +152,15 @@ func TestCertificateBundleParsesFullyOrFails(t *testing.T) {
 	if _, err := KeyPair([]byte("\ufeff"+a), []byte("\ufeff"+key)); err != nil {
 		t.Error(err)
 	}
-	for _, encrypted := range []string{
-		"-----BEGIN ENCRYPTED PRIVATE KEY-----\nAAAA\n-----END ENCRYPTED PRIVATE KEY-----\n",
-		"-----BEGIN RSA PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\nDEK-Info: AES-256-CBC,00\n\nAAAA\n-----END RSA PRIVATE KEY-----\n",
-	} {
-		if _, err := KeyPair([]byte(a), []byte(encrypted)); err == nil || !strings.Contains(err.Error(), "remove its passphrase") {
-			t.Errorf("an encrypted key: %v", err)
-		}
-	}
 }
 
 func TestFindLookalike(t *testing.T) {
 	for word, want := range map[string]string{
-		"“prod”": "curly quote", "‘prod'": "curly quote", "– a:1": "long dash", "\u00a0a": "looks like a space", "a\u200b": "invisible", "name:\u00a0prod": "looks like a space",
+		"“prod”": "curly quote", "‘prod'": "curly quote", "\u00a0a": "no-break space", "a\u200b": "invisible",
 		"": "", "prod": "", "“Etcd” is down": "", "a – b": "", "–": "", "l’état": "", "-5": "", "👨\u200d🔬": "",
 	} {
-		if _, got := FindLookalike(word); (got == "") != (want == "") || !strings.Contains(got, want) {
+		if got := FindLookalike(word); (got == "") != (want == "") || !strings.Contains(got, want) {
 			t.Errorf("%q: %q, want %q", word, got, want)
-		}
-	}
-	for _, c := range []struct {
-		text string
-		line int
-		want string
-	}{
-		{"a:\n\tb: 1\n", 2, "line 2, column 1: the line is indented with a tab"},
-		{"a:\u00a01\nb: 1\n", 2, "line 1, column 3: U+00A0 looks like a space"},
-		{"a: \"x”\n", 1, "line 1, column 6: ” (U+201D) is a curly quote"},
-		{"a: 1 # so — so\nb", 1, ""},
-		{"a: 1\n", 7, ""},
-		{"a: 1\n", 0, ""},
-	} {
-		if got := ExplainParseError([]byte(c.text), c.line); (got == "") != (c.want == "") || !strings.HasPrefix(got, c.want) {
-			t.Errorf("%q: %q, want %q", c.text, got, c.want)
 		}
 	}
 }
@@ -225,9 +191,9 @@ func TestShellQuotesAroundValueAreDetected(t *testing.T) {
 // FuzzText: text in UTF-8 stays as it is, and nothing panics.
 func FuzzText(f *testing.F) {
 	for _, seed := range []string{"a: 1\n", "\ufeffa", "\xff\xfea\x00", "-----BEGIN X-----\n-----END X----------BEGIN X-----\n", "```\n", "– a:\u00a0b\n"} {
-		f.Add([]byte(seed), 1)
+		f.Add([]byte(seed))
 	}
-	f.Fuzz(func(t *testing.T, data []byte, line int) {
+	f.Fuzz(func(t *testing.T, data []byte) {
 		text, err := Text(data)
 		if err != nil {
 			return
@@ -236,10 +202,6 @@ func FuzzText(f *testing.F) {
 		if plain && string(text) != string(data) {
 			t.Errorf("%q became %q", data, text)
 		}
-		if at, _ := InvalidUTF8(text); (at == 0) != utf8.Valid(text) {
-			t.Errorf("%q: invalid at line %d", text, at)
-		}
-		ExplainParseError(text, line)
 		FindLookalike(string(text))
 		_, _ = Certificates(text)
 	})

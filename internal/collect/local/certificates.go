@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
@@ -38,11 +37,8 @@ func (m *machine) inspectFiles(c *candidate) {
 			continue
 		}
 
-		// Validate the pair as etcd does. Our own parser is more lenient, but has clearer error messages.
+		// Validate the pair as etcd does. Our own parser is more lenient.
 		if _, err := tls.X509KeyPair(cert, key); err != nil {
-			if _, plain := textfile.KeyPair(cert, key); plain != nil {
-				err = plain
-			}
 			if len(c.Files[prefix+"cert-file"].Certificates) == 0 {
 				invalid(prefix+"cert-file", err.Error())
 			} else {

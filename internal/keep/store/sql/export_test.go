@@ -165,7 +165,7 @@ func TestImportReadsCSVSavedBySpreadsheets(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]string{
-		"{}\r{}\r": "classic Mac OS", "```\n{}\n```\n": "code fence", "[{}]": "JSON array", "Title\nkind,time\npoint,x\n": "line 3: time: ",
+		"{}\r{}\r": "classic Mac OS", "[{}]": "JSON array", "Title\nkind,time\npoint,x\n": "line 3: time: ",
 	} {
 		next, err := newRowReader(bufio.NewReader(strings.NewReader(text)))
 		if err == nil {

@@ -123,8 +123,6 @@ func newRowReader(r *bufio.Reader) (next func() (*line, int, error), err error) 
 	switch text := bytes.TrimSpace(head); {
 	case bytes.IndexByte(head, '\n') < 0 && bytes.IndexByte(text, '\r') >= 0:
 		return nil, errors.New("line 1: the file has CR (classic Mac OS) line endings: save it with Unix or Windows line endings")
-	case bytes.HasPrefix(text, []byte("```")):
-		return nil, errors.New("line 1: the file starts with a Markdown code fence (```): remove the opening and closing fences")
 	case bytes.HasPrefix(text, []byte("[")):
 		return nil, errors.New("line 1: the file is a JSON array: convert it to one object per line, for example with jq -c '.[]'")
 	case len(text) > 0 && text[0] != '{':

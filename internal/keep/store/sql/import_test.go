@@ -46,10 +46,11 @@ func TestImportAcceptsNullValues(t *testing.T) {
 	}
 }
 
-func TestImportRejectsCompressedFileWithAdvice(t *testing.T) {
+func TestImportRejectsCompressedFile(t *testing.T) {
 	t.Parallel()
 	h := open(t, settings(filepath.Join(t.TempDir(), "history.db"), nil))
-	for head, want := range map[string]string{"\x1f\x8b\x08\x00": "gzip -dc", "\x28\xb5\x2f\xfd": "zstd -dc"} {
+	const want = "invalid UTF-8"
+	for _, head := range []string{"\x1f\x8b\x08\x00", "\x28\xb5\x2f\xfd"} {
 		if _, err := h.Import(t.Context(), strings.NewReader(head)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %s", err, want)
 		}
