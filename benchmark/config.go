@@ -48,7 +48,7 @@ const (
 type Config struct {
 	Cluster config.Cluster
 	// Engine is one of the names that Engines returns. The default is EngineAuto.
-	Engine Engine
+	Engine string
 	// EngineNote is a note about the engine to include in the report. If it is empty, the report shows
 	// the result of the self-check.
 	EngineNote string

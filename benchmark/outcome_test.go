@@ -40,7 +40,7 @@ func TestLatencySLOIsNotMetIfManyOperationsFail(t *testing.T) {
 
 func TestFixedRateRunOmitsDefaultThroughputSLO(t *testing.T) {
 	r := Report{Schedule: &Schedule{Offered: 50}, Kinds: []KindReport{{Read: true, Throughput: 25}, {Throughput: 25}}}
-	r.SLOs = SLO{WriteThroughput: 20}.evaluate(r, SeedSLO())
+	r.SLOs = SLO{WriteThroughput: 20}.evaluate(r, HighThroughputSLO())
 
 	var text strings.Builder
 	etcdtest.OK(t, r.WriteText(&text))
@@ -52,7 +52,7 @@ func TestFixedRateRunOmitsDefaultThroughputSLO(t *testing.T) {
 
 func TestRunWithoutSLOPrintsCompletedNotPassed(t *testing.T) {
 	r := Report{Operations: Operations{Succeeded: 1000}, Latency: Distribution{Count: 1000, P99: new(3.0)}}
-	r.SLOs = SLO{}.evaluate(r, SeedSLO())
+	r.SLOs = SLO{}.evaluate(r, HighThroughputSLO())
 	r = r.Conclude(t.Context(), nil)
 
 	var text, asJSON strings.Builder

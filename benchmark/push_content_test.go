@@ -56,7 +56,7 @@ func distinctReport() Report {
 		r.Latency.Buckets = append(r.Latency.Buckets, Bucket{Name: b.name, Count: int64(100 * (i + 1))})
 	}
 
-	r.SLOs = SLO{WriteThroughput: 2000, P99Seconds: 0.5}.evaluate(r, SeedSLO())
+	r.SLOs = SLO{WriteThroughput: 2000, P99Seconds: 0.5}.evaluate(r, HighThroughputSLO())
 	return r
 }
 

@@ -29,7 +29,7 @@ func TestSLOEvaluateDetectsMissedTargets(t *testing.T) {
 		{"errors", SLO{AskErrorRate: true}, true, 1},
 	} {
 		r := r
-		r.SLOs = c.slo.evaluate(r, SeedSLO())
+		r.SLOs = c.slo.evaluate(r, HighThroughputSLO())
 		asked := 0
 		for _, s := range r.SLOs {
 			if s.Asked {

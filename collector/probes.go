@@ -46,13 +46,6 @@ var probeFamilies = []*family{probeDuration, probeWait, probesAnswered, probeErr
 func collectProbes(s *sink, view *fleet.View) {
 	if s.probes != nil {
 		s.probes.collect(s, view.Verdict.Cluster, view.Latency)
-		return
-	}
-
-	// Options.Probes is not set, so take the sum and count from the view. This supports programs that import
-	// this package and build their own views.
-	for _, l := range view.Latency {
-		s.summary(probeLatency, uint64(l.Count), l.Sum, l.Quantiles, l.Member, l.Op)
 	}
 }
 

@@ -93,7 +93,7 @@ func addOverrides(cmd *kingpin.CmdClause) []*override {
 		addOverride(cmd, "max-error-rate", "Maximum fraction of failed operations. If exceeded, the exit code is 4. Default: 0.01.",
 			cli.Number, func(c *config, v float64) { c.MaxErrorRate = v }),
 		addOverride(cmd, "slo-profile", "Predefined SLOs: none or high-throughput (40000 reads/s, "+
-			"20000 writes/s and a p99 latency of 100 ms), which is also accepted as seed. Default: none.",
+			"20000 writes/s and a p99 latency of 100 ms). Default: none.",
 			parseSLOProfile, func(c *config, slo benchmark.SLO) { c.SLO = slo }),
 		addOverride(cmd, "slo-read-throughput", "Minimum reads per second.", cli.Number, func(c *config, v float64) { c.SLO.ReadThroughput = v }),
 		addOverride(cmd, "slo-write-throughput", "Minimum writes per second.", cli.Number, func(c *config, v float64) { c.SLO.WriteThroughput = v }),
@@ -147,7 +147,7 @@ func parseSLOProfile(s string) (benchmark.SLO, error) {
 	switch s {
 	case "none":
 		return benchmark.SLO{}, nil
-	case "high-throughput", "seed":
+	case "high-throughput":
 		return benchmark.HighThroughputSLO(), nil
 	}
 	return benchmark.SLO{}, fmt.Errorf("%q is not one of none, high-throughput", s)

@@ -330,7 +330,7 @@ func TestBenchmarkEnforcesOnlyApplicableTargetsOfProfile(t *testing.T) {
 	etcdtest.OK(t, os.WriteFile(file, []byte("benchmark: {slo: {enforce: true}}\n"), 0o600))
 
 	for flag, judgesReads := range map[string]bool{
-		"--slo-profile=high-throughput": false, "--slo-profile=seed": false, "--config.file=" + file: false, "--slo-read-throughput=1": true,
+		"--slo-profile=high-throughput": false, "--config.file=" + file: false, "--slo-read-throughput=1": true,
 	} {
 		_, out, errs := commandLine(t.Context(), "benchmark write --engine=h2 --ops=2 --rate=100 --fuse-quota-share=0", flag, "--endpoints="+c.Endpoints()[0])
 		if strings.Contains(out, "SLO read_throughput") != judgesReads || strings.Contains(out, "at least 20000/s") == judgesReads {

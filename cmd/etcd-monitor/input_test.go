@@ -26,7 +26,7 @@ var flagSamples = map[string]string{
 	"benchmark-type": "write", "benchmark-interval": "2h", "storage.prometheus-url": "http://127.0.0.1:2", "pushgateway.url": "http://127.0.0.1:2",
 	"max-error-rate": "0.5", "threshold.db-quota-ratio-warning": "0.5", "threshold.keys-fall-ratio": "0.2", "threshold.db-quota-ratio-critical": "0.9",
 	"threshold.wal-fsync-p99-seconds-warning": "0.2", "threshold.certificate-warning-seconds": "20d", "probe.key-prefix": "/p",
-	"read-ratio": "0.5", "fuse-quota-share": "0.5", "slo-error-rate": "0.5", "slo-profile": "seed", "keys": "zipf", "key-prefix": "/p", "key-size": "40", "key-space": "200",
+	"read-ratio": "0.5", "fuse-quota-share": "0.5", "slo-error-rate": "0.5", "slo-profile": "high-throughput", "keys": "zipf", "key-prefix": "/p", "key-size": "40", "key-space": "200",
 	"endpoint-mode": "leader", "engine": "grpc", "format": "json", "runbook-base-url": "https://a.example", "dashboard-base-url": "https://a.example",
 	"storage.path": "history.db", "label": "a=b", "name": "a", "namespace": "a",
 	"dial-timeout": "20s", "health-check-interval": "20s", "metrics-interval": "20s", "collector.timeout": "20s", "collector.hash.interval": "20s",
