@@ -200,7 +200,7 @@ monitoring:
 
 logging:
   level: info # debug, info, warn, error
-  format: logfmt # logfmt, json, console
+  format: logfmt # logfmt, json
   output: stderr # stdout, stderr, file
   # For output: file. Rotated files stay in the same directory.
   file: {path: /var/log/etcd-monitor/app.log, max_size_mb: 100, max_backups: 10, max_age_days: 30, compress: true}

@@ -96,7 +96,6 @@ var (
 
 // notOurKeys begin like keys of ours, but are not in the schema.
 var notOurKeys = []string{
-	"api.auth.mode",                 // replaced, and only accepted for old files
 	"prometheus.token",              // a file
 	"alertmanager.alertmanagerSpec", // a value of kube-prometheus-stack
 }

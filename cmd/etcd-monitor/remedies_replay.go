@@ -45,9 +45,6 @@ func addRemediesTest(remedies *kingpin.CmdClause) command {
 
 	return command{name: cmd.FullCommand(), run: func(ctx context.Context, stdout, stderr io.Writer) error {
 		return withHistory(ctx, r.settings, true, stderr, func(h *sql.History, c *config.File) error {
-			if problems := c.PolicyErrors(); len(problems) > 0 {
-				return problems
-			}
 			r.settings.WarnUnusedKeys(stderr, c, slices.Concat(clusterSections, []string{"remediation.policies"})...)
 			return r.run(ctx, h, c, stdout)
 		})

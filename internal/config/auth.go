@@ -237,7 +237,7 @@ func (d *document) checkBinding(path string, clusters []Cluster) {
 		d.fail(labels.origin, path+".labels", "must not be empty: omit it to select all clusters")
 	}
 
-	d.checkClustersExist(path, clusters, d.fail)
+	d.checkClustersExist(path, clusters)
 	if get[string](d, path+".role") == string(Viewer) && get[string](d, "api.auth.reading") == Everybody {
 		d.warnNoEffect(d.sections[path], path, "has no effect: api.auth.reading is %s", Everybody)
 	}

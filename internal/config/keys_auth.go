@@ -45,7 +45,7 @@ var authKeys = []key{
 		path: "api.auth.groups_claim", kind: kindText, def: "groups", check: notEmpty, needsRestart: true, precondition: requireAnyOf("api.auth.oidc.issuer_url", "api.auth.jwt.public_key_file", "api.auth.introspection.url"),
 		doc: "Token claim that contains the groups. Use dots for nested claims, as in `realm_access.roles`.",
 	},
-	{path: "api.auth.leeway", kind: kindDuration, def: "30s", check: durationWithin(0, 5*time.Minute), needsRestart: true, precondition: requireAnyOf("api.auth.oidc.issuer_url", "api.auth.jwt.public_key_file"), doc: "Allowed clock skew when checking the validity period of a token. Unless it is below the default, `nbf` may be at least 4m30s ahead."},
+	{path: "api.auth.leeway", kind: kindDuration, def: "30s", check: durationWithin(0, 5*time.Minute), needsRestart: true, precondition: requireAnyOf("api.auth.oidc.issuer_url", "api.auth.jwt.public_key_file"), doc: "Allowed clock skew when checking the validity period of a token."},
 	{path: "api.auth.max_lifetime", kind: kindDuration, def: "1d", check: durationWithin(time.Minute, 366*day), needsRestart: true, precondition: requireAnyOf("api.auth.oidc.issuer_url", "api.auth.jwt.public_key_file"), doc: "Maximum lifetime of a token. Tokens with a longer lifetime are rejected."},
 	{path: "api.auth.oidc", kind: kindSection, precondition: requireAnyOf("issuer_url"), doc: "An OpenID Connect provider, for bearer tokens and for logging in to the status page."},
 	{path: "api.auth.oidc.issuer_url", kind: kindText, check: checkProviderURL, needsRestart: true, doc: "Issuer URL of the provider, exactly as in its discovery document."},

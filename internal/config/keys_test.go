@@ -95,7 +95,7 @@ var samples = map[string]sample{
 	"monitoring.watch.prefixes":              {"[]", "['']", "is empty"},
 	"platform":                               {"k3s | kubeadm", "K3s | ''", "is not one of"},
 	"logging.level":                          {"debug | info | warn | error", "Debug | trace | ''", "is not one of"},
-	"logging.format":                         {"logfmt | json | console", "xml", "is not one of"},
+	"logging.format":                         {"logfmt | json", "xml", "is not one of"},
 	"logging.output":                         {"stdout | stderr | file", "syslog", ""},
 	"logging.file.path":                      {"/var/log/x", "''", "is empty"},
 	"logging.file.max_size_mb":               {"1", "0", "is not between"},

@@ -1,33 +1,10 @@
 package config
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
 )
-
-// reportFunc is a function that records an error or a warning.
-type reportFunc func(at Origin, path, format string, args ...any)
-
-// PolicyErrors returns the policy errors that were downgraded to warnings, either because remediation is
-// disabled or because a released version accepted them. [File.Remediation] may omit the affected policies.
-func (f *File) PolicyErrors() Problems { return slices.Clone(f.c.doc.policyErrors) }
-
-// reportPolicyError records an error in a policy. While remediation is disabled, it records only a warning, because
-// released versions accept arbitrary values in policies in that case.
-func (d *document) reportPolicyError(at Origin, path, format string, args ...any) {
-	if get[bool](d, "remediation.enabled") {
-		d.fail(at, path, format, args...)
-		return
-	}
-	d.warnPolicyError(at, path, format, args...)
-}
-
-func (d *document) warnPolicyError(at Origin, path, format string, args ...any) {
-	d.warn(at, path, format, args...)
-	d.policyErrors = append(d.policyErrors, Problem(d.warnings[len(d.warnings)-1]))
-}
 
 // checkPolicies validates the remediation policies.
 func (d *document) checkPolicies(clusters []Cluster) {
@@ -35,23 +12,21 @@ func (d *document) checkPolicies(clusters []Cluster) {
 	for _, path := range d.elementPaths("remediation.policies") {
 		name := d.settings[path+".name"]
 		if name.value == nil && !d.hasProblem(path) {
-			d.reportPolicyError(d.sections[path], path+".name", "the policy has no name")
+			d.fail(d.sections[path], path+".name", "the policy has no name")
 			continue
 		}
 
 		if first, twice := seen[get[string](d, path+".name")]; twice {
-			d.reportPolicyError(name.origin, path+".name", "the name is already used by another policy (%s)", first.location())
+			d.fail(name.origin, path+".name", "the name is already used by another policy (%s)", first.location())
 		}
 		seen[get[string](d, path+".name")] = name.origin
 
 		p, key, err := d.policy(path)
-		if _, tolerated := errors.AsType[toleratedError](err); tolerated {
-			d.warnPolicyError(d.settings[path+"."+key].origin, path+"."+key, "%s", err)
-		} else if err != nil && !d.hasProblem(path) {
-			d.reportPolicyError(d.settings[path+"."+key].origin, path+"."+key, "%s", err)
+		if err != nil && !d.hasProblem(path) {
+			d.fail(d.settings[path+"."+key].origin, path+"."+key, "%s", err)
 		}
 
-		d.checkClustersExist(path, clusters, d.reportPolicyError)
+		d.checkClustersExist(path, clusters)
 		if p.Acts() && !d.hasProblem(path) {
 			d.checkMode(path+".mode", p, clusters)
 		}
@@ -62,7 +37,7 @@ func (d *document) checkPolicies(clusters []Cluster) {
 func (d *document) checkMode(path string, p Policy, clusters []Cluster) {
 	at := d.settings[path].origin
 	if p.Trigger == "learner" {
-		d.reportPolicyError(at, path, "must be off or plan, because some members are learners on purpose")
+		d.fail(at, path, "must be off or plan, because some members are learners on purpose")
 	}
 	if get[bool](d, "remediation.dry_run") {
 		return
@@ -82,19 +57,19 @@ func (d *document) checkMode(path string, p Policy, clusters []Cluster) {
 }
 
 // checkClustersExist reports each unknown cluster name in the policy or binding at path.
-func (d *document) checkClustersExist(path string, clusters []Cluster, report reportFunc) {
+func (d *document) checkClustersExist(path string, clusters []Cluster) {
 	s := d.settings[path+".clusters"]
 	for i, name := range get[[]string](d, path+".clusters") {
 		if !slices.ContainsFunc(clusters, func(c Cluster) bool { return c.Name == name }) {
-			report(s.itemOrigin(i), path+".clusters", "there is no cluster %s", Quote(name))
+			d.fail(s.itemOrigin(i), path+".clusters", "there is no cluster %s", Quote(name))
 		}
 	}
 }
 
 // warnIneffectivePolicies warns about policies that are valid but cannot work as configured.
 func (d *document) warnIneffectivePolicies() {
-	if len(d.policyErrors) > 0 || len(d.clusters) == 0 {
-		return // Until the errors are fixed, it is unknown which policies apply.
+	if len(d.clusters) == 0 {
+		return
 	}
 
 	r, paths := d.remediation(), d.elementPaths("remediation.policies")

@@ -2,7 +2,6 @@ package config
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -79,10 +78,7 @@ func (f *File) Remediation() Remediation { return f.c.doc.remediation() }
 func (d *document) remediation() Remediation {
 	r := decode[Remediation](d, "remediation")
 	for _, path := range d.elementPaths("remediation.policies") {
-		p, _, err := d.policy(path)
-		// Skip a policy that has any error other than a toleratedError. Load accepts such a policy only while
-		// remediation is disabled, and PolicyErrors reports it.
-		if _, tolerated := errors.AsType[toleratedError](err); err == nil || tolerated {
+		if p, _, err := d.policy(path); err == nil { // Load reports the error.
 			r.Policies = append(r.Policies, p)
 		}
 	}
@@ -135,12 +131,7 @@ func (d *document) policy(path string) (p Policy, key string, err error) {
 
 	own, err := ParseWhen(text("when"))
 	if err != nil {
-		err = fmt.Errorf("%s %w", Quote(text("when")), err)
-		released, ok := parseLegacyWhen(text("when"))
-		if !ok {
-			return p, "when", err
-		}
-		own, err = released, toleratedError{err}
+		return p, "when", fmt.Errorf("%s %w", Quote(text("when")), err)
 	}
 	if len(own.All) > 0 {
 		p.When.All = own.All
@@ -150,7 +141,7 @@ func (d *document) policy(path string) (p Policy, key string, err error) {
 	p.MaxPerDay = int(get[int64](d, path+".max_per_day"))
 	p.Hours, _ = ParseHours(text("hours")) // cannot fail: the key has been validated
 	p.Clusters, p.Labels = slices.Clone(get[[]string](d, path+".clusters")), maps.Clone(get[map[string]string](d, path+".labels"))
-	return p, "when", err
+	return p, "", nil
 }
 
 // Irreversible reports whether the action cannot be undone, and so needs a tested backup.

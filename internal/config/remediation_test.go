@@ -19,9 +19,8 @@ func TestTriggerDefaultsAreValidPolicies(t *testing.T) {
 	}
 }
 
-// TestInvalidPolicyFailsOnlyIfRemediationIsEnabled: invalid policies are errors with their position. Earlier versions had no
-// policies and accepted any words, so these are only warnings as long as all are off.
-func TestInvalidPolicyFailsOnlyIfRemediationIsEnabled(t *testing.T) {
+// An invalid policy is an error with its position, even while remediation is disabled.
+func TestInvalidPolicyIsRefused(t *testing.T) {
 	const off, on = "remediation: {enabled: false, ", "remediation: {enabled: true,  "
 	for _, c := range []struct{ text, want string }{
 		{"cooldown: 30m}", ""},
@@ -36,15 +35,15 @@ func TestInvalidPolicyFailsOnlyIfRemediationIsEnabled(t *testing.T) {
 		{"policies: [{name: x, trigger: fragment}]}", `1:61: remediation.policies[0].trigger: "fragment" is not one of`},
 		{"policies: [{name: x, trigger: nospace, action: compact}]}", `1:78: remediation.policies[0].action: "compact" is not one of repair_nospace for the trigger nospace`},
 		{"policies: [{name: database, when: later}]}", `1:65: remediation.policies[0].when: "later" is not a condition such as`},
+		{"policies: [{name: database, when: in_use > 300ms}]}", `1:65: remediation.policies[0].when: "in_use > 300ms" `},
 		{"policies: [{name: learner}, {name: learner}]}", "1:66: remediation.policies[1].name: the name is already used by another policy (at line 1)"},
 		{"policies: [{name: learner, clusters: [east]}]}", `1:69: remediation.policies[0].clusters: there is no cluster "east"`},
 	} {
-		f, warnings, err := loadText(off + c.text)
-		if got := fmt.Sprint(warnings); err != nil || !strings.Contains(got, c.want) || c.want == "" && len(warnings) > 0 {
-			t.Errorf("off: %s: %v, %s, want the warning %s", c.text, err, got, c.want)
-		}
-		if mistaken := c.want != "" && !strings.Contains(c.want, "no operations credentials"); err == nil && mistaken != (len(f.PolicyErrors()) > 0) {
-			t.Errorf("off: %s: the mistakes are %v", c.text, f.PolicyErrors())
+		// A policy can be replayed without credentials.
+		isRefused := c.want != "" && !strings.Contains(c.want, "no operations credentials")
+		_, warnings, err := loadText(off + c.text)
+		if got := fmt.Sprint(warnings, err); (err != nil) != isRefused || !strings.Contains(got, c.want) || c.want == "" && len(warnings) > 0 {
+			t.Errorf("off: %s: %s, want %s", c.text, got, c.want)
 		}
 		_, _, err = loadText(on + c.text)
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {

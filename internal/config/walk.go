@@ -27,16 +27,15 @@ func (s setting) itemOrigin(i int) Origin {
 
 // document is a configuration while it is being loaded and validated.
 type document struct {
-	file         string
-	keysByPath   map[string]*key    // same as the global byPath; using that in preconditions would cause an initialisation cycle
-	settings     map[string]setting // values of the leaf keys, by path
-	sections     map[string]Origin  // origins of sections and of lists of sections, by path
-	listLengths  map[string]int     // lengths of lists of sections, by path
-	problems     []Problem
-	warnings     []Warning
-	ignored      []Warning // subset of warnings: settings that have no effect
-	unusable     Problems  // subset of ignored: values that can never work
-	policyErrors Problems  // policy errors that were downgraded to warnings
+	file        string
+	keysByPath  map[string]*key    // same as the global byPath; using that in preconditions would cause an initialisation cycle
+	settings    map[string]setting // values of the leaf keys, by path
+	sections    map[string]Origin  // origins of sections and of lists of sections, by path
+	listLengths map[string]int     // lengths of lists of sections, by path
+	problems    []Problem
+	warnings    []Warning
+	ignored     []Warning // subset of warnings: settings that have no effect
+	unusable    Problems  // subset of ignored: values that can never work
 
 	// clusters and collectors are stored here so that the preconditions of keys can check them.
 	clusters   []Cluster
@@ -121,11 +120,9 @@ func (d *document) readSection(n *yaml.Node, s *node, path string) {
 			continue
 		}
 		seen[k.Value] = at
-		switch child := s.children[k.Value]; {
-		case d.skipObsoleteKey(n, full, v, at):
-		case child != nil:
+		if child := s.children[k.Value]; child != nil {
 			d.walk(v, child, full, at)
-		default:
+		} else {
 			d.fail(at, printablePath(full), "unknown key%s", didYouMean(d.suggestKey(k.Value, s)))
 		}
 	}

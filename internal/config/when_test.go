@@ -2,8 +2,6 @@ package config
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -111,28 +109,4 @@ func FuzzParseWhen(f *testing.F) {
 			t.Fatalf("%q is printed as %q, which is %v, %v", text, printed, again, err)
 		}
 	})
-}
-
-// A file that a release has accepted still loads, with the same meaning and a warning.
-func TestReleasedConditionsStillLoad(t *testing.T) {
-	for text, want := range map[string]string{
-		"reclaimable > 300ms for 5m":    "[reclaimable > 0.3] 5m0s",
-		"wal_fsync > 100":               "[wal_fsync > 100] 30m0s",
-		"in_use > 0.5 and in_use < 0.4": "[in_use > 0.5 in_use < 0.4] 30m0s",
-	} {
-		file := filepath.Join(t.TempDir(), "monitor.yml")
-		content := fmt.Sprintf("remediation: {enabled: true, policies: [{name: fragmentation, when: %q, max_per_day: 3}]}", text)
-		if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
-			t.Fatal(err)
-		}
-
-		f, warnings, err := Load(file, Overrides{})
-		if err != nil {
-			t.Fatalf("%s: %v", text, err)
-		}
-		p := f.Remediation().Policies[0]
-		if got := fmt.Sprint(p.When.All, p.When.For); got != want || p.MaxPerDay != 3 || len(f.PolicyErrors()) != 1 || !strings.Contains(fmt.Sprint(warnings), text) {
-			t.Errorf("%s: %+v, with the warnings %v", text, p, warnings)
-		}
-	}
 }

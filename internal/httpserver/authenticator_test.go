@@ -100,7 +100,7 @@ func TestLeewayWidensBothEndsOfValidity(t *testing.T) {
 	}{
 		{leeway: 0, claim: "nbf", last: 0, next: 1},
 		{leeway: 10 * time.Second, claim: "nbf", last: 10, next: 11},
-		{leeway: 30 * time.Second, claim: "nbf", last: 270, next: 271},
+		{leeway: 30 * time.Second, claim: "nbf", last: 30, next: 31},
 		{leeway: 5 * time.Minute, claim: "nbf", last: 300, next: 301},
 		{leeway: 0, claim: "exp", last: 0, next: -1},
 		{leeway: 5 * time.Minute, claim: "exp", last: -300, next: -301},

@@ -97,7 +97,7 @@ func (i *issuer) checkTimes(t *oidc.IDToken) error {
 	switch {
 	case t.Expiry.Before(earliest):
 		return errors.New("the token has expired")
-	case math.Floor(notBefore) > float64(now.Add(i.notBeforeLeeway()).Unix()):
+	case math.Floor(notBefore) > float64(latest.Unix()):
 		return errors.New("the token is not valid yet")
 	case t.IssuedAt.After(latest):
 		return errors.New("the token was issued in the future")
@@ -105,16 +105,6 @@ func (i *issuer) checkTimes(t *oidc.IDToken) error {
 		return fmt.Errorf("the token's lifetime is longer than api.auth.max_lifetime (%s)", config.FormatDuration(i.maxLifetime))
 	}
 	return nil
-}
-
-// notBeforeLeeway returns how early a token may be used. Released versions allowed more than the default
-// leeway here, and logins may depend on that, so only a smaller leeway takes it away.
-func (i *issuer) notBeforeLeeway() time.Duration {
-	const defaultLeeway, released = 30 * time.Second, 270 * time.Second
-	if i.leeway < defaultLeeway {
-		return i.leeway
-	}
-	return max(i.leeway, released)
 }
 
 // claimedIssuer returns the iss claim of a token without verifying the signature.

@@ -27,9 +27,8 @@ import (
 	sloggokit "github.com/tjhop/slog-gokit"
 )
 
-// Formats are the values of [Options.Format]. console is an alias of logfmt, because other
-// tools use that name for readable lines.
-var Formats = []string{"logfmt", "json", "console"}
+// Formats are the values of [Options.Format].
+var Formats = []string{"logfmt", "json"}
 
 // Levels are the values of [Options.Level], most verbose first.
 var Levels = []string{"debug", "info", "warn", "error"}
@@ -57,7 +56,7 @@ func New(o Options) (logger *slog.Logger, flush func() error, err error) {
 	w := log.NewSyncWriter(o.Writer)
 	s := &sink{}
 	switch o.Format {
-	case "", "logfmt", "console":
+	case "", "logfmt":
 		s.next = log.NewLogfmtLogger(w)
 	case "json":
 		s.next, s.json = log.NewJSONLogger(w), true

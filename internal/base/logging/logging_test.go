@@ -70,23 +70,6 @@ func TestLoggerFiltersByLevel(t *testing.T) {
 	}
 }
 
-func TestConsoleFormatWritesLogfmt(t *testing.T) {
-	log, buf := newTest(t, "console")
-	log.With("cluster", "main").WithGroup("probe").Warn("member unreachable",
-		"endpoint", "10.0.0.1:2379", "err", errors.New("connection refused"), "attempt", 3,
-		"duration_seconds", 1.5, "voters", []string{"a", "b"})
-	got := buf.String()
-	for _, want := range []string{
-		"level=warn ", " caller=logging_test.go:", ` msg="member unreachable" `, " cluster=main ",
-		` probe.err="connection refused" `, " probe.attempt=3 ", " probe.duration_seconds=1.5 ",
-		` probe.voters="[\"a\",\"b\"]"`,
-	} {
-		if !strings.Contains(got, want) {
-			t.Errorf("%q is not in %s", want, got)
-		}
-	}
-}
-
 func TestJSONKeepsTypes(t *testing.T) {
 	type endpoint struct {
 		URL  string `json:"url"`
