@@ -91,7 +91,7 @@ func checkOutputsAgree(t *testing.T, id check.ID, log string) {
 		t.Fatal(err)
 	}
 	same := func(f check.Finding) bool { return f.ID == id && f.Steps[0].String() == step.String() }
-	if !slices.ContainsFunc(read.Findings, func(f logs.Finding) bool { return same(f.Finding) && f.Next.String() == step.AsReleased().String() }) &&
+	if !slices.ContainsFunc(read.Findings, func(f logs.Finding) bool { return same(f.Finding) && f.Next.String() == step.String() }) &&
 		!slices.ContainsFunc(read.Warnings, func(w logs.Warning) bool { return w.ID == id && strings.HasSuffix(w.Meaning, step.String()) }) &&
 		!slices.ContainsFunc(read.Versions, same) {
 		t.Errorf("the JSON of explain lacks the step %q:\n%s", step, &asJSON)

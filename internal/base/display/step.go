@@ -12,9 +12,6 @@ import (
 type Step struct {
 	Text     string   `json:"text"`
 	Commands []string `json:"commands"`
-	// Released holds the commands that earlier etcd-monitor releases printed for this step, for scripts that
-	// still expect them in JSON output. It is set only if those commands may be wrong for this platform.
-	Released []string `json:"-"`
 	// Outline is a one-line summary for the overview of a plan: which machine is affected and what changes
 	// there. It must not repeat phrases from Text, because users' scripts find a step by searching the output
 	// for them.
@@ -99,15 +96,6 @@ func (s Step) String() string {
 		return text
 	}
 	return text + "."
-}
-
-// AsReleased returns the step with its Released commands, if it has any, for JSON fields that must stay
-// compatible with earlier releases.
-func (s Step) AsReleased() Step {
-	if s.Released != nil {
-		s.Commands = s.Released
-	}
-	return s
 }
 
 // Numbered formats steps as a numbered list, with each command on a line of its own. The result does not end

@@ -189,10 +189,10 @@ func TestK3sRestoreMovesOnlyK3sData(t *testing.T) {
 	}
 }
 
-func TestUnknownPlatformKeepsSystemdCommandsInJSON(t *testing.T) {
+func TestUnknownPlatformGetsInstructionsInWords(t *testing.T) {
 	step := Site{}.Do("Restart it:", Site.Restart)
-	if step.AsReleased().String() != "Restart it: `systemctl restart etcd`." || step.String() != "Restart it: stop etcd, and wait until it has ended, then start etcd." {
-		t.Errorf("%s, and as released %s", step, step.AsReleased())
+	if step.String() != "Restart it: stop etcd, and wait until it has ended, then start etcd." {
+		t.Error(step)
 	}
 }
 

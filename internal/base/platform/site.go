@@ -145,12 +145,6 @@ func (s Site) Restart() []string {
 	return slices.Concat(s.Stop(), s.Start())
 }
 
-// StartForced calls [Site.ForceNewCluster] for the member on the local host. The second result is always nil.
-// The method is part of the public API, because external programs can reach it through benchmark.Config.
-func (s Site) StartForced() (start, afterwards []string) {
-	return s.ForceNewCluster("etcd-monitor ctl --local get any-key"), nil
-}
-
 // ForceNewCluster returns the commands that start the stopped member once with --force-new-cluster. They
 // remove the flag again even if the start fails. readyCheck is a command that succeeds once the member is
 // serving requests.
@@ -214,14 +208,9 @@ func (s Site) Recover() (_ display.Step, ok bool) { return NativeRecovery(s, 0, 
 // etcd commands apply.
 func (s Site) Replace() []display.Step { return s.expandToSteps(s.Name.platform().Replace) }
 
-// Do returns a step with the commands for this site. If the platform is unknown, the step's Released field
-// holds the systemd commands, to keep the JSON output backward compatible.
+// Do returns a step with the commands for this site.
 func (s Site) Do(text string, commands func(Site) []string) display.Step {
-	step := display.Do(text, commands(s)...)
-	if !s.Known() {
-		step.Released = commands(Site{Name: Systemd, DataDir: s.DataDir})
-	}
-	return step
+	return display.Do(text, commands(s)...)
 }
 
 func (s Site) fillPlaceholders(commands []string) []string {

@@ -77,7 +77,7 @@ func conclude(found []Finding, l check.Logs, site platform.Site) (concluded []Fi
 	concluded = []Finding{}
 	for _, c := range all[:len(found)] {
 		f := found[indexOf(found, c)]
-		f.Finding, f.Next = c, check.NextStep(c, all).AsReleased()
+		f.Finding, f.Next = c, check.NextStep(c, all)
 		concluded = append(concluded, f)
 	}
 	return concluded, all[len(found):], plan

@@ -112,7 +112,7 @@ func TestUnrelatedAdviceIsHiddenDuringFault(t *testing.T) {
 }
 
 // Scripts that were written for a release find each finding in the list in which it was.
-func TestReleasedJSONFieldsStillListSameFindings(t *testing.T) {
+func TestJSONListsHoldSameFindings(t *testing.T) {
 	for id, list := range map[check.ID]func(Report) any{
 		check.MemberDown:           func(r Report) any { return r.Reasons },
 		check.SlowDisk:             func(r Report) any { return r.Causes },
@@ -133,7 +133,7 @@ func TestReleasedJSONFieldsStillListSameFindings(t *testing.T) {
 	}
 }
 
-// A cause that another finding explains has no steps of its own, but its released form always has one.
+// A cause that another finding explains has no steps of its own, but its entry in causes always has one.
 func TestExplainedCauseTakesFirstStepOfPlan(t *testing.T) {
 	cutOff := checktest.Of(checktest.Healthy, checktest.Healthy, checktest.Leaderless).WithPeerPorts("", "", cluster.ReasonTimeout)
 	r := reportOf(cutOff.WithSlownessCause(0, cause.Network, "m3", "Member m3 is cut off from its peers."))

@@ -13,7 +13,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
-// The released JSON format has a separate list for each kind of finding. This file derives those lists from
+// The JSON format has a separate list for each kind of finding. This file derives those lists from
 // the findings, for diagnose and for the API.
 
 // Reason is one thing that keeps the cluster from being healthy.
@@ -60,7 +60,7 @@ func CausesOf(v *fleet.View, findings []check.Finding) []Cause {
 
 		all = append(all, Cause{
 			ID: id, Kind: c.Kind, Member: c.Member, Text: c.Text, Symptom: v.Cause.Symptom, Time: v.Cause.At.UTC().Truncate(time.Second),
-			Figures: append([]string{}, c.Figures...), Next: check.NextStep(findings[i], findings).AsReleased(),
+			Figures: append([]string{}, c.Figures...), Next: check.NextStep(findings[i], findings),
 		})
 	}
 	return all
@@ -123,9 +123,6 @@ func (r *Report) fillDerivedLists() {
 	}
 
 	r.Next = check.Plan(next)
-	for i, step := range r.Next {
-		r.Next[i] = step.AsReleased()
-	}
 }
 
 // asAdvice combines a finding's text and its first recommended step into a single step.
@@ -133,5 +130,5 @@ func asAdvice(f check.Finding) display.Step {
 	if len(f.Steps) == 0 {
 		return display.Step{Text: f.Text, Commands: []string{}}
 	}
-	return display.Step{Text: strings.TrimSpace(f.Text + " " + f.Steps[0].Text), Commands: f.Steps[0].AsReleased().Commands}
+	return display.Step{Text: strings.TrimSpace(f.Text + " " + f.Steps[0].Text), Commands: f.Steps[0].Commands}
 }
