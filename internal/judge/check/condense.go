@@ -31,7 +31,6 @@ var restatements = []restatement{
 	{AlarmActive, []ID{DatabaseNearQuota}, func(alarm, _ *Finding) bool {
 		return alarm.Detail == cluster.NoSpace && alarm.decidesHealth()
 	}},
-	{OutOfDiskSpace, []ID{DiskFull}, func(short, full *Finding) bool { return full.Source == Host && sameMember(short, full) }},
 	{MemberStalled, []ID{SlowDisk}, sameDiskStall},
 	{MemberStallsRepeatedly, []ID{SlowDisk}, sameDiskStall},
 	{SlowDisk, []ID{WALFsyncSlow, BackendCommitSlow}, sameMember},

@@ -1,14 +1,10 @@
 package check_test
 
 import (
-	"strings"
-	"testing"
-
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	. "github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
-	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/reporttest"
 )
 
 var dataCases = hostCases{
@@ -79,11 +75,11 @@ var dataCases = hostCases{
 		{name: "an unknown disk", given: func(s *scene) { s.Data.Disk = cluster.Opt[host.Disk]{} }},
 	},
 	check.OutOfDiskSpace: {
-		{name: "too little for the next log", given: all(running, free(63_999_999)), finds: warning, says: "64 MB", also: diskFullToo},
-		{name: "no inodes", given: all(running, func(s *scene) { s.Data.Disk.V.NoInodes = true }), finds: warning, says: "no inodes", also: diskFullToo},
-		{name: "the disk of the log", given: all(running, walDiskWith(0), partialCopy), finds: warning, says: "df -h /wal", also: diskFullToo},
-		{name: "the disk of the database", given: all(running, free(0), walDiskWith(GiB)), finds: warning, says: "df -h /var", also: diskFullToo},
-		{name: "after a failed defragmentation", given: all(running, free(0), partialCopy), finds: warning, says: "has left (70.0 MiB)", also: diskFullToo},
+		{name: "too little for the next log", given: all(running, free(63_999_999)), finds: warning, says: "64 MB"},
+		{name: "no inodes", given: all(running, func(s *scene) { s.Data.Disk.V.NoInodes = true }), finds: warning, says: "no inodes"},
+		{name: "the disk of the log", given: all(running, walDiskWith(0), partialCopy), finds: warning, says: "df -h /wal"},
+		{name: "the disk of the database", given: all(running, free(0), walDiskWith(GiB)), finds: warning, says: "df -h /var"},
+		{name: "after a failed defragmentation", given: all(running, free(0), partialCopy), finds: warning, says: "has left (70.0 MiB)"},
 		{
 			name: "room was made too late", given: all(running, func(s *scene) { s.Data.NoSpareWAL = true }), finds: warning,
 			says: "systemctl restart etcd",
@@ -94,7 +90,7 @@ var dataCases = hostCases{
 		},
 		{
 			name: "the others have stopped", given: all(running, free(0), answers(Leaderless, Killed, Killed)), finds: critical,
-			says: "their disks may be full too", also: diskFullToo,
+			says: "their disks may be full too",
 		},
 		{name: "the next log goes to another disk", given: all(running, free(63_999_999), walDiskWith(GiB))},
 		{name: "just enough", given: all(running, free(64_000_000), partialCopy)},
@@ -183,21 +179,4 @@ func locked(s *scene)     { s.Data.LockedBy = 7 }
 func noData(s *scene) {
 	neverStarted(s)
 	s.Data.Missing, s.Data.Mode = true, 0
-}
-
-// diskFullToo is what releases before 1.7.0 reported for a running member. Scripts still look for it.
-const diskFullToo = "warning disk_full"
-
-func TestAFullDiskHasBothIDsButIsStatedOnce(t *testing.T) {
-	for _, c := range dataCases[check.OutOfDiskSpace] {
-		if c.also != diskFullToo {
-			continue
-		}
-
-		s := newScene(t, c.given)
-		text := reporttest.Written(t, reporttest.OnHost(s.cluster, s.here, s.logs()), "text")
-		if strings.Count(text, ", which holds ") != 1 || !strings.Contains(text, "[out_of_disk_space] [disk_full]") {
-			t.Errorf("%s:\n%s", c.name, text)
-		}
-	}
 }

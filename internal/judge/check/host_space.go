@@ -21,10 +21,10 @@ const freeSpaceText = "Free up space or inodes on the member's disk. In member/w
 // stopped member is down, and one why a running member soon will be.
 func (in *inspection) checkSpace(disk host.Disk, dir string, holdsWAL bool) {
 	lack, does := in.lackOfSpace(disk, holdsWAL)
-	hasNoRoom, lacksSpare := lack != "", holdsWAL && in.Data.NoSpareWAL
+	lacksSpare := holdsWAL && in.Data.NoSpareWAL
 
 	var steps []display.Step
-	if hasNoRoom {
+	if lack != "" {
 		steps = in.freeSpaceSteps(disk, dir)
 	} else if lacksSpare {
 		lack = "had no room for the next WAL file, and etcd does not try again"
@@ -38,9 +38,6 @@ func (in *inspection) checkSpace(disk host.Disk, dir string, holdsWAL bool) {
 		return
 	}
 
-	if hasNoRoom { // Scripts look for both IDs. Condense merges the two findings for people.
-		in.addFlaw(DiskFull, mayPreventStart, steps, "%s", clause)
-	}
 	in.shortages = append(in.shortages, shortage{clause: clause, steps: steps, needsRestart: lacksSpare})
 }
 
