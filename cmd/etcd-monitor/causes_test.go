@@ -4,6 +4,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -13,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/cause"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/logs"
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
@@ -100,7 +102,7 @@ func checkNoFalseCause(t *testing.T, load incident.Load, binary string, members 
 	}
 
 	for _, found := range explained(t, keepLogs(t, c, logged, []string{load.Name})).Findings {
-		if kind := cause.Kind(found.Kind); slices.Contains(incident.Kinds, kind) && !load.AllowsDiagnosis(kind) {
+		if kind, _ := check.CauseForID(found.ID); slices.Contains(incident.Kinds, kind) && !load.AllowsDiagnosis(kind) {
 			t.Errorf("explain names %s", causeOn(kind, found.Member))
 		}
 	}
@@ -180,8 +182,8 @@ func explainsCauses(t *testing.T, files, want []string) {
 
 	var got []string
 	for _, found := range report.Findings {
-		if kind := cause.Kind(found.Kind); kind != cause.Unknown {
-			got = append(got, causeOn(kind, found.Member))
+		if kind, _ := check.CauseForID(found.ID); kind != cause.Unknown {
+			got = append(got, causeOn(cmp.Or(kind, cause.Kind(found.ID)), found.Member))
 		}
 	}
 	slices.Sort(got)

@@ -41,10 +41,10 @@ func recorded(t testing.TB, name string) string {
 	return string(log)
 }
 
-func kinds(r Report) string {
+func ids(r Report) string {
 	var all []string
 	for _, f := range r.Findings {
-		all = append(all, f.Kind)
+		all = append(all, string(f.ID))
 	}
 	return strings.Join(all, " ")
 }
@@ -61,25 +61,25 @@ func slowRead(second float64, key string, took time.Duration, size int) string {
 }
 
 func TestRecordedIncidentsGetExpectedCause(t *testing.T) {
-	for name, want := range map[string]struct{ kind, member, text string }{
-		"3.5-disk-1":        {kind: "disk", member: "m1"},
-		"3.7-disk-0":        {kind: "disk", member: "m1"},
-		"3.6-network-0":     {kind: "network"},
-		"3.7-large_reads-1": {kind: "large_reads", member: "m0", text: "/app/reports/"},
-		"3.5-writes-1":      {kind: "writes", text: "/app/status/"},
-		"3.7-writes-1":      {kind: "writes", text: "/app/status/"}, // Only here, etcd has sampled the traces.
-		"3.6-maintenance-0": {kind: "maintenance", member: "m2"},
+	for name, want := range map[string]struct{ id, member, text string }{
+		"3.5-disk-1":        {id: "slow_disk", member: "m1"},
+		"3.7-disk-0":        {id: "slow_disk", member: "m1"},
+		"3.6-network-0":     {id: "slow_network"},
+		"3.7-large_reads-1": {id: "large_reads", member: "m0", text: "/app/reports/"},
+		"3.5-writes-1":      {id: "write_flood", text: "/app/status/"},
+		"3.7-writes-1":      {id: "write_flood", text: "/app/status/"}, // Only here, etcd has sampled the traces.
+		"3.6-maintenance-0": {id: "maintenance", member: "m2"},
 
 		// A process that is paused leaves the same lines as a slow link, or a slow disk for the WAL alone.
-		"3.6-cpu-0": {kind: "unknown", text: "CPU"},
-		"3.7-cpu-1": {kind: "unknown", text: "CPU"},
+		"3.6-cpu-0": {id: "cause_unknown", text: "CPU"},
+		"3.7-cpu-1": {id: "cause_unknown", text: "CPU"},
 	} {
 		r := explain(t, recorded(t, "incidents/"+name+".log.zst"))
-		if kinds(r) != want.kind || r.Findings[0].Member != want.member || !strings.Contains(r.Summary, want.text) {
+		if ids(r) != want.id || r.Findings[0].Member != want.member || !strings.Contains(r.Summary, want.text) {
 			t.Errorf("%s: got %+v, want %+v", name, r.Findings, want)
 		}
 		for _, g := range r.Expensive {
-			if g.Group != "/app/reports/" || want.kind != "large_reads" {
+			if g.Group != "/app/reports/" || want.id != "large_reads" {
 				t.Errorf("%s: a victim is blamed: %+v", name, g)
 			}
 		}
@@ -88,7 +88,7 @@ func TestRecordedIncidentsGetExpectedCause(t *testing.T) {
 
 // In this log, two commits of the database took 7 s each, while the WAL was fast.
 func TestLongBackendCommitsAreBlamedOnDisk(t *testing.T) {
-	if r := explain(t, recorded(t, "incidents/3.5-long-commits.log.gz")); kinds(r) != "disk" {
+	if r := explain(t, recorded(t, "incidents/3.5-long-commits.log.gz")); ids(r) != "slow_disk" {
 		t.Errorf("got %+v", r.Findings)
 	}
 }
@@ -115,7 +115,7 @@ func TestDiskIsBlamedOnlyIfEnoughRequestsWaitedForCommits(t *testing.T) {
 			}
 		}
 
-		if got := kinds(explain(t, log.String())); got != c.want {
+		if got := ids(explain(t, log.String())); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
@@ -124,8 +124,8 @@ func TestDiskIsBlamedOnlyIfEnoughRequestsWaitedForCommits(t *testing.T) {
 func TestRecordedStartupFailuresAreClassified(t *testing.T) {
 	want := map[string]string{
 		"address": "address_in_use", "bootstrapped": "already_bootstrapped", "certificate": "certificate_files", "db": "corrupt_database",
-		"flag": "unknown_flag", "permission": "permissions", "removed": "removed", "snapdb": "missing_snapshot", "space": "disk_full",
-		"version": "version", "wal": "corrupt_wal", "stall": "disk", "healthy": "",
+		"flag": "flag_unknown", "permission": "file_access_denied", "removed": "member_removed", "snapdb": "missing_snapshot", "space": "disk_full",
+		"version": "version", "wal": "corrupt_wal", "stall": "slow_disk", "healthy": "",
 	}
 	files, err := filepath.Glob("testdata/starts/*.log.gz")
 	if err != nil || len(files) < len(want) {
@@ -134,7 +134,7 @@ func TestRecordedStartupFailuresAreClassified(t *testing.T) {
 
 	for _, file := range files {
 		name := filepath.Base(file)
-		if got := kinds(explain(t, recorded(t, "starts/"+name))); got != want[strings.TrimSuffix(name[4:], ".log.gz")] {
+		if got := ids(explain(t, recorded(t, "starts/"+name))); got != want[strings.TrimSuffix(name[4:], ".log.gz")] {
 			t.Errorf("%s: got %q", name, got)
 		}
 	}
@@ -158,38 +158,38 @@ func TestReportClassifiesAndSummarisesIncidents(t *testing.T) {
 	}
 	starved := line(0, "info", "trace[1] range", `,"detail":"{range_begin:/a; }","duration":"200ms","steps":["'assemble the response'  (duration: 190ms)"]`)
 
-	for name, c := range map[string]struct{ log, kinds, text string }{
-		"a large read that waited": {log: slowRead(0, "/a/b", 2*time.Second, 5<<20) + stall(0), kinds: "disk"},
-		"two episodes":             {log: stall(0) + slowRead(3600, "/registry/pods/", 5*time.Second, 90<<20), kinds: "large_reads disk", text: "of pods kept"},
-		"a small read":             {log: slowRead(0, "/a", time.Second, 9), kinds: "unknown"},
-		"starved":                  {log: strings.Repeat(starved, 3), kinds: "cpu"},
-		"unreachable":              {log: peer("i/o timeout"), kinds: "network"},
-		"refused":                  {log: peer("connect: connection refused"), kinds: "peer_down"},
-		"long compaction":          {log: line(0, "info", "finished scheduled compaction", `,"took":"40s"`), kinds: "maintenance"},
+	for name, c := range map[string]struct{ log, ids, text string }{
+		"a large read that waited": {log: slowRead(0, "/a/b", 2*time.Second, 5<<20) + stall(0), ids: "slow_disk"},
+		"two episodes":             {log: stall(0) + slowRead(3600, "/registry/pods/", 5*time.Second, 90<<20), ids: "large_reads slow_disk", text: "of pods kept"},
+		"a small read":             {log: slowRead(0, "/a", time.Second, 9), ids: "cause_unknown"},
+		"starved":                  {log: strings.Repeat(starved, 3), ids: "short_of_cpu"},
+		"unreachable":              {log: peer("i/o timeout"), ids: "slow_network"},
+		"refused":                  {log: peer("connect: connection refused"), ids: "peer_down"},
+		"long compaction":          {log: line(0, "info", "finished scheduled compaction", `,"took":"40s"`), ids: "maintenance"},
 		"short compaction":         {log: line(0, "info", "finished scheduled compaction", `,"took":"40ms"`), text: "No slow request"},
-		"cut off defragmentation":  {log: line(0, "info", "finished defragmenting directory", `,"path":"abcdef`), kinds: "maintenance", text: "unknown length"},
-		"votes":                    {log: line(0, "info", "a1 [logterm: 1, index: 3] sent MsgVote request to b2 at term 9", ""), kinds: "unknown"},
-		"started again":            {log: full + line(60, "info", "ready to serve client requests", ""), kinds: "disk_full", text: "since started"},
-		"ran on":                   {log: line(0, "error", "purge", `,"error":"permission denied"`) + line(99, "info", "x", ""), kinds: "permissions", text: "kept running"},
+		"cut off defragmentation":  {log: line(0, "info", "finished defragmenting directory", `,"path":"abcdef`), ids: "maintenance", text: "unknown length"},
+		"votes":                    {log: line(0, "info", "a1 [logterm: 1, index: 3] sent MsgVote request to b2 at term 9", ""), ids: "cause_unknown"},
+		"started again":            {log: full + line(60, "info", "ready to serve client requests", ""), ids: "disk_full", text: "since started"},
+		"ran on":                   {log: line(0, "error", "purge", `,"error":"permission denied"`) + line(99, "info", "x", ""), ids: "file_access_denied", text: "kept running"},
 		"a client without rights":  {log: "Mar 04 11:12:13 h etcd[1]: failed to apply: auth: permission denied\n"},
-		"unknown crash":            {log: line(0, "panic", "surprise", ""), kinds: "crashed"},
-		"exit seen by systemd":     {log: "Mar 04 11:12:13 h systemd[1]: etcd.service: Main process exited, code=exited, status=1/FAILURE", kinds: "crashed"},
-		"runtime error":            {log: "2026-03-04T11:12:13Z fatal error: runtime: out of memory", kinds: "out_of_memory"},
-		"killed":                   {log: "Mar 04 11:12:13 h kernel: Out of memory: Killed process 7 (etcd) total-vm:1kB\n", kinds: "out_of_memory"},
-		"alarm":                    {log: line(0, "warn", "alarm raised", `,"alarm":"NOSPACE"`) + stall(0), kinds: "nospace disk"},
-		"alarm seen by k3s":        {log: `time="2026-03-04T11:12:13Z" level=warning msg="memberID:1 alarm:NOSPACE "`, kinds: "nospace"},
-		"other cluster":            {log: line(0, "warn", "request cluster ID mismatch", ""), kinds: "cluster_id_mismatch"},
-		"drift":                    {log: line(0, "warn", "prober found high clock drift", `,"clock-drift":"3s"`), kinds: "clock_drift"},
-		"expired":                  {log: line(0, "warn", "rejected connection", `,"error":"x509: certificate has expired"`), kinds: "certificate_expired"},
-		"rejected":                 {log: line(0, "warn", "rejected connection", `,"error":"remote error: tls: bad certificate"`), kinds: "certificate_rejected"},
+		"unknown crash":            {log: line(0, "panic", "surprise", ""), ids: "crashed"},
+		"exit seen by systemd":     {log: "Mar 04 11:12:13 h systemd[1]: etcd.service: Main process exited, code=exited, status=1/FAILURE", ids: "crashed"},
+		"runtime error":            {log: "2026-03-04T11:12:13Z fatal error: runtime: out of memory", ids: "out_of_memory"},
+		"killed":                   {log: "Mar 04 11:12:13 h kernel: Out of memory: Killed process 7 (etcd) total-vm:1kB\n", ids: "out_of_memory"},
+		"alarm":                    {log: line(0, "warn", "alarm raised", `,"alarm":"NOSPACE"`) + stall(0), ids: "alarm_active slow_disk"},
+		"alarm seen by k3s":        {log: `time="2026-03-04T11:12:13Z" level=warning msg="memberID:1 alarm:NOSPACE "`, ids: "alarm_active"},
+		"other cluster":            {log: line(0, "warn", "request cluster ID mismatch", ""), ids: "cluster_id_mismatch"},
+		"drift":                    {log: line(0, "warn", "prober found high clock drift", `,"clock-drift":"3s"`), ids: "clock_drift"},
+		"expired":                  {log: line(0, "warn", "rejected connection", `,"error":"x509: certificate has expired"`), ids: "certificate_expired"},
+		"rejected":                 {log: line(0, "warn", "rejected connection", `,"error":"remote error: tls: bad certificate"`), ids: "certificate_other_ca"},
 		"a file is no connection": {
-			log:   line(0, "error", "creating peer listener failed", `,"error":"x509: malformed"`) + line(0, "fatal", "discovery failed", `,"error":"x509: malformed"`),
-			kinds: "certificate_files",
+			log: line(0, "error", "creating peer listener failed", `,"error":"x509: malformed"`) + line(0, "fatal", "discovery failed", `,"error":"x509: malformed"`),
+			ids: "certificate_files",
 		},
 		"partly understood": {log: line(0, "info", "x", "") + "what\n", text: "Nothing is known about 1 other line"},
 	} {
-		if r := explain(t, c.log); kinds(r) != c.kinds || !strings.Contains(r.Summary, c.text) {
-			t.Errorf("%s: got %q, %s", name, kinds(r), r.Summary)
+		if r := explain(t, c.log); ids(r) != c.ids || !strings.Contains(r.Summary, c.text) {
+			t.Errorf("%s: got %q, %s", name, ids(r), r.Summary)
 		}
 	}
 }

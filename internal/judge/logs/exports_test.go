@@ -75,7 +75,7 @@ func linesOf(t *testing.T, name string) []string {
 }
 
 func TestExportedLogIsParsedOrReportedAsUnread(t *testing.T) {
-	verdict := func(r Report) string { return fmt.Sprint(kinds(r), r.Victims, r.Expensive) }
+	verdict := func(r Report) string { return fmt.Sprint(ids(r), r.Victims, r.Expensive) }
 	for _, release := range []string{"3.4", "3.5", "3.7"} {
 		lines := linesOf(t, "starts/"+release+"-stall.log.gz")
 		want := verdict(explain(t, strings.Join(lines, "\n")))

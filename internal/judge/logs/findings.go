@@ -15,7 +15,6 @@ import (
 type Finding struct {
 	check.Finding
 
-	Kind string       `json:"kind"` // a cause.Kind, a problemType's kind, or client_error
 	From time.Time    `json:"from,omitzero"`
 	To   time.Time    `json:"to,omitzero"`
 	Next display.Step `json:"next"` // the first step for this finding or for its cause
@@ -24,8 +23,8 @@ type Finding struct {
 	noSlowRequests bool // the cause is unknown and no request was slow
 }
 
-func newFinding(id check.ID, kind string, severity cluster.Severity, from, to time.Time) Finding {
-	return Finding{Finding: check.Finding{ID: id, Severity: severity, Source: check.Log, Since: from}, Kind: kind, From: from, To: to}
+func newFinding(id check.ID, severity cluster.Severity, from, to time.Time) Finding {
+	return Finding{Finding: check.Finding{ID: id, Severity: severity, Source: check.Log, Since: from}, From: from, To: to}
 }
 
 // findings returns all findings in the logs, the most harmful first.

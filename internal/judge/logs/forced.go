@@ -61,7 +61,7 @@ func (a *Analysis) reportForcedStarts() (urgent, minor []Finding) {
 			continue
 		}
 
-		f := newFinding(check.NewClusterForced, string(check.NewClusterForced), cluster.Info, start.at, start.last)
+		f := newFinding(check.NewClusterForced, cluster.Info, start.at, start.last)
 		f.Member, f.Figures = m.identity(), []string{m.displayLabel() + ": " + printable(start.quote)}
 		f.Text = m.sentence("was started with --force-new-cluster")
 		switch {

@@ -52,42 +52,42 @@ func TestFindingsDescribeLatestState(t *testing.T) {
 	newestFirst := slices.Collect(strings.Lines(up + dies(50, "input/output error") + comesUp(100, v)))
 	slices.Reverse(newestFirst)
 
-	for name, c := range map[string]struct{ log, kinds, says string }{
-		"another crash":    {log: up + dies(5, "old") + comesUp(100, v) + dies(900, "new"), kinds: "crashed", says: "error: failed: new"},
-		"another file":     {log: dies(0, "/a: permission denied") + starts(0.2, v) + dies(0.3, "/b: permission denied"), kinds: "permissions", says: "/b"},
-		"another flag":     {log: rejects(0, "-old") + rejects(5, "-new"), kinds: "unknown_flag", says: "-new"},
-		"a slow core dump": {log: inJournal(0, "etcd", "panic: surprise") + exits(9), kinds: "crashed", says: "error: panic: surprise"},
+	for name, c := range map[string]struct{ log, ids, says string }{
+		"another crash":    {log: up + dies(5, "old") + comesUp(100, v) + dies(900, "new"), ids: "crashed", says: "error: failed: new"},
+		"another file":     {log: dies(0, "/a: permission denied") + starts(0.2, v) + dies(0.3, "/b: permission denied"), ids: "file_access_denied", says: "/b"},
+		"another flag":     {log: rejects(0, "-old") + rejects(5, "-new"), ids: "flag_unknown", says: "-new"},
+		"a slow core dump": {log: inJournal(0, "etcd", "panic: surprise") + exits(9), ids: "crashed", says: "error: panic: surprise"},
 		"a crash soon after a repair": {
-			log: dies(0, "address already in use") + comesUp(10, v) + dies(40, "new"), kinds: "crashed address_in_use", says: "critical",
+			log: dies(0, "address already in use") + comesUp(10, v) + dies(40, "new"), ids: "crashed address_in_use", says: "critical",
 		},
 		"a panic within a second of serving": {
-			log:   inJournal(0, "etcd", line(0.5, "info", "ready to serve client requests", "")) + inJournal(0, "etcd", "panic: x"),
-			kinds: "crashed", says: "critical",
+			log: inJournal(0, "etcd", line(0.5, "info", "ready to serve client requests", "")) + inJournal(0, "etcd", "panic: x"),
+			ids: "crashed", says: "critical",
 		},
 		"an error that was once fatal": {
-			log:   dies(0, "no space left on device") + comesUp(10, v) + line(900, "warn", "x", `,"error":"no space left on device"`),
-			kinds: "disk_full", says: "kept running",
+			log: dies(0, "no space left on device") + comesUp(10, v) + line(900, "warn", "x", `,"error":"no space left on device"`),
+			ids: "disk_full", says: "kept running",
 		},
-		"the newest line first": {log: strings.Join(newestFirst, ""), kinds: "disk_error", says: "since started"},
-		"a clock set back":      {log: comesUp(900, v) + up + dies(50, "new"), kinds: "crashed", says: "critical"},
+		"the newest line first": {log: strings.Join(newestFirst, ""), ids: "disk_error", says: "since started"},
+		"a clock set back":      {log: comesUp(900, v) + up + dies(50, "new"), ids: "crashed", says: "critical"},
 
 		"a failed defragmentation": {log: up + defrag + line(10.1, "warn", "failed to defragment", "") + identifies(9000)},
-		"one that failed late":     {log: up + defrag + line(15, "warn", "failed to defragment", "") + identifies(9000), kinds: "maintenance", says: "of 5"},
-		"a crash during one":       {log: up + defrag + dies(10.1, "new") + line(9000, "info", "Running: ", ""), kinds: "crashed"},
-		"one that is running":      {log: up + defrag + identifies(15), kinds: "maintenance", says: "of 5"},
+		"one that failed late":     {log: up + defrag + line(15, "warn", "failed to defragment", "") + identifies(9000), ids: "maintenance", says: "of 5"},
+		"a crash during one":       {log: up + defrag + dies(10.1, "new") + line(9000, "info", "Running: ", ""), ids: "crashed"},
+		"one that is running":      {log: up + defrag + identifies(15), ids: "maintenance", says: "of 5"},
 		"one within a second":      {log: up + defrag + line(10, "info", "finished defragmenting directory", "")},
 
-		"disarmed":           {log: alarm(0, "raised", "NOSPACE") + alarm(9, "disarmed", "NOSPACE"), kinds: "nospace", says: "info: "},
-		"raised again":       {log: alarm(0, "disarmed", "NOSPACE") + alarm(9, "raised", "NOSPACE"), kinds: "nospace", says: "critical"},
-		"data still differs": {log: alarm(0, "raised", "CORRUPT") + alarm(9, "disarmed", "CORRUPT"), kinds: "data_inconsistent", says: "critical"},
+		"disarmed":           {log: alarm(0, "raised", "NOSPACE") + alarm(9, "disarmed", "NOSPACE"), ids: "alarm_active", says: "info: "},
+		"raised again":       {log: alarm(0, "disarmed", "NOSPACE") + alarm(9, "raised", "NOSPACE"), ids: "alarm_active", says: "critical"},
+		"data still differs": {log: alarm(0, "raised", "CORRUPT") + alarm(9, "disarmed", "CORRUPT"), ids: "alarm_active", says: "critical"},
 		"disarmed in etcd 3.4": {
 			log: "2026-03-04 11:12:13.000000 W | etcdserver: alarm NOSPACE raised by peer aa\n" +
 				"2026-03-04 11:12:19.000000 I | etcdserver: alarm disarmed action:DEACTIVATE memberID:170 alarm:NOSPACE\n",
-			kinds: "nospace", says: "info: ",
+			ids: "alarm_active", says: "info: ",
 		},
 	} {
-		if r := explain(t, c.log); kinds(r) != c.kinds || !strings.Contains(describe(r), c.says) {
-			t.Errorf("%s: got %q: %s", name, kinds(r), describe(r))
+		if r := explain(t, c.log); ids(r) != c.ids || !strings.Contains(describe(r), c.says) {
+			t.Errorf("%s: got %q: %s", name, ids(r), describe(r))
 		}
 	}
 }
@@ -97,21 +97,21 @@ func TestOrderOfRotatedLogsDoesNotMatter(t *testing.T) {
 	up, upgraded := comesUp(0, "3.5.21"), comesUp(100, "3.6.4")
 	forces := line(100, "info", "forcing restart member", `,"local-member-id":"aa"`) + line(100, "info", "removed member", "")
 
-	for name, c := range map[string]struct{ older, newer, kinds, says string }{
-		"repaired": {older: up + dies(50, "input/output error"), newer: upgraded, kinds: "disk_error", says: "since started"},
-		"forced":   {older: up, newer: starts(100, "3.6.4") + forces, kinds: "new_cluster_forced", says: "which removed all"},
-		"crashed":  {older: up + dies(50, "old"), newer: upgraded + dies(900, "new"), kinds: "crashed", says: "error: failed: new"},
+	for name, c := range map[string]struct{ older, newer, ids, says string }{
+		"repaired": {older: up + dies(50, "input/output error"), newer: upgraded, ids: "disk_error", says: "since started"},
+		"forced":   {older: up, newer: starts(100, "3.6.4") + forces, ids: "new_cluster_forced", says: "which removed all"},
+		"crashed":  {older: up + dies(50, "old"), newer: upgraded + dies(900, "new"), ids: "crashed", says: "error: failed: new"},
 		"stopped":  {older: up, newer: upgraded + line(200, "info", "received signal; shutting down", ""), says: "told to stop"},
 
 		"killed while defragmenting": {older: up + line(10, "info", "defragmenting", ""), newer: upgraded + identifies(9000)},
 		"forced without an ID": {
-			older: up, newer: starts(100, "3.6.4") + line(100, "info", "forcing restart of member", ""), kinds: "new_cluster_forced",
+			older: up, newer: starts(100, "3.6.4") + line(100, "info", "forcing restart of member", ""), ids: "new_cluster_forced",
 		},
 	} {
 		for order, logs := range map[string][]string{"oldest first": {c.older, c.newer}, "newest first": {c.newer, c.older}} {
 			r := explain(t, logs...)
-			if kinds(r) != c.kinds || !strings.Contains(r.Summary, c.says) || r.Members[0].Version != "3.6.4" {
-				t.Errorf("%s, %s: got %q, %+v: %s", name, order, kinds(r), r.Members, r.Summary)
+			if ids(r) != c.ids || !strings.Contains(r.Summary, c.says) || r.Members[0].Version != "3.6.4" {
+				t.Errorf("%s, %s: got %q, %+v: %s", name, order, ids(r), r.Members, r.Summary)
 			}
 		}
 	}
@@ -159,8 +159,8 @@ func TestUnrelatedLinesAreNoFaultOfMember(t *testing.T) {
 	}
 
 	for server, panics := range map[string]string{"k3s": "k3s", "etcd": "bash", "etcd3": "ionice", "0123456789ab": "ba9876543210"} {
-		if r := explain(t, inJournal(0, server, identifies(0))+inJournal(5, panics, "panic: x")); kinds(r) != "crashed" {
-			t.Errorf("a panic of %s: got %q", panics, kinds(r))
+		if r := explain(t, inJournal(0, server, identifies(0))+inJournal(5, panics, "panic: x")); ids(r) != "crashed" {
+			t.Errorf("a panic of %s: got %q", panics, ids(r))
 		}
 	}
 }
@@ -169,7 +169,7 @@ func TestPanicUnderNameOfStartScriptIsFound(t *testing.T) {
 	for _, format := range []string{"2026-03-04T11:12:00Z h %s[%d]: %s\n", `{"SYSLOG_IDENTIFIER":%q,"_PID":"%d","MESSAGE":%q}` + "\n"} {
 		for pid, want := range map[int]string{7: "crashed", 8: ""} {
 			log := fmt.Sprintf(format, "etcd", 7, "ready to serve client requests") + fmt.Sprintf(format, "start.sh", pid, "panic: x")
-			if got := kinds(explain(t, log)); got != want {
+			if got := ids(explain(t, log)); got != want {
 				t.Errorf("%sgot %q", log, got)
 			}
 		}

@@ -160,7 +160,7 @@ func (m *messageRule) explanation() string {
 // finding returns the finding for the counted lines, which must match a rule.
 func (r *repeatedLine) finding() Finding {
 	m := r.rule
-	f := newFinding(m.id, "client_error", cluster.Warning, time.Time{}, r.last)
+	f := newFinding(m.id, cluster.Warning, time.Time{}, r.last)
 	f.Text, f.Detail, f.Figures, f.harmless = m.explanation(), m.detail, r.figures(), m.harmless
 	if m.harmless {
 		f.Severity = cluster.Info

@@ -122,12 +122,12 @@ func TestAddressThatAnotherLineShowsToBeEtcdIsTreatedAsEtcd(t *testing.T) {
 
 	for _, reason := range reasons {
 		for _, proof := range proofs {
-			want := kinds(explain(t, failure("db:2379", reason)+fmt.Sprintf(proof, "db:2379")))
+			want := ids(explain(t, failure("db:2379", reason)+fmt.Sprintf(proof, "db:2379")))
 			for _, address := range []string{"127.0.0.1:4001", "[::1]:12379", "db.example:400"} {
 				own, shown := failure(address, reason), fmt.Sprintf(proof, address)
 				foreign := failure(address+"1", "x509: certificate signed by unknown authority")
 				for _, logs := range [][]string{{own + foreign + shown}, {shown + foreign + own}, {own, shown}} {
-					if got := kinds(explain(t, logs...)); got != want {
+					if got := ids(explain(t, logs...)); got != want {
 						t.Errorf("found %q, want %q in:\n%s", got, want, logs)
 					}
 				}
@@ -142,18 +142,18 @@ func TestAddressNextToTheWordEtcdIsNotTakenForEtcd(t *testing.T) {
 		"10.0.0.1:10250": `Get "https://10.0.0.1:10250/containerLogs/kube-system/etcd-a/etcd": i/o timeout` + "\n",
 	} {
 		other := "failed to reach " + address + ": connection refused\n"
-		if got, want := kinds(explain(t, mention+other)), kinds(explain(t, mention)); got != want {
+		if got, want := ids(explain(t, mention+other)), ids(explain(t, mention)); got != want {
 			t.Errorf("%s: found %q, want %q", address, got, want)
 		}
 	}
 }
 
 func TestShortLeaseErrorIsRecognisedOnlyForEtcd(t *testing.T) {
-	want := kinds(explain(t, "etcdserver: requested lease not found\n"))
-	if got := kinds(explain(t, "etcd keepalive: lease not found\n")); got != want {
+	want := ids(explain(t, "etcdserver: requested lease not found\n"))
+	if got := ids(explain(t, "etcd keepalive: lease not found\n")); got != want {
 		t.Errorf("found %q, want %q", got, want)
 	}
-	if got := kinds(explain(t, line(0, "info", "ready to serve client requests", "")+"vault: lease not found\n")); got != "" {
+	if got := ids(explain(t, line(0, "info", "ready to serve client requests", "")+"vault: lease not found\n")); got != "" {
 		t.Errorf("found %q in another service's line", got)
 	}
 }

@@ -154,8 +154,8 @@ func TestJoinFailureNamesUnreachablePeerAddress(t *testing.T) {
 		"2026-03-04 11:12:13.000000 W | etcdserver: could not get cluster response from http://192.0.2.7:2380: i/o timeout\n" +
 			"2026-03-04 11:12:13.000000 C | etcdmain: cannot fetch cluster info from peer urls\n",
 	} {
-		if r := explain(t, log); kinds(r) != kindCannotJoin || !strings.Contains(r.Summary, "192.0.2.7:2380: i/o timeout") || len(r.Versions) > 0 {
-			t.Errorf("got %s: %s, and %v", kinds(r), r.Summary, r.Versions)
+		if r := explain(t, log); ids(r) != "join_peers_unreachable" || !strings.Contains(r.Summary, "192.0.2.7:2380: i/o timeout") || len(r.Versions) > 0 {
+			t.Errorf("got %s: %s, and %v", ids(r), r.Summary, r.Versions)
 		}
 	}
 }

@@ -34,13 +34,13 @@ func TestPeerCertificateErrorIsReportedAsRootCause(t *testing.T) {
 		for _, end := range []string{exit, elections} {
 			r := explain(t, begin+refused+failure("failed to get cluster response", err)+end)
 			if len(r.Findings) != 1 || !strings.Contains(r.Summary, want) || strings.Contains(r.Summary, "cannot join") != (end == exit) {
-				t.Errorf("%s: got %s: %s", err, kinds(r), r.Summary)
+				t.Errorf("%s: got %s: %s", err, ids(r), r.Summary)
 			}
 		}
 	}
 
 	client := failure("rejected connection on client endpoint", "remote error: tls: bad certificate")
-	if r := explain(t, begin+client+exit); kinds(r) != "cannot_join certificate_rejected" {
-		t.Errorf("a client is blamed: %s", kinds(r))
+	if r := explain(t, begin+client+exit); ids(r) != "join_peers_unreachable certificate_other_ca" {
+		t.Errorf("a client is blamed: %s", ids(r))
 	}
 }

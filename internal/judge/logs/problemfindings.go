@@ -54,7 +54,7 @@ func (a *Analysis) reportProblems() (urgent, minor []Finding) {
 
 func (p *problem) finding(all []*problem) Finding {
 	m, t := p.member.canonical(), p.typ
-	f := newFinding(t.id, t.kindOrID(), cluster.Critical, p.from, p.last.at)
+	f := newFinding(t.id, cluster.Critical, p.from, p.last.at)
 	f.Member, f.Detail = m.identity(), t.detail
 	f.Text = m.sentence(t.verb.present + p.text() + "." + p.certificateDetails(all))
 

@@ -35,7 +35,6 @@ var (
 type problemType struct {
 	id     check.ID
 	detail string
-	kind   string // the kind field of the JSON output; defaults to the ID
 	effect effect
 	verb   verbPhrase
 	text   string // the description, such as "it cannot load its certificate or key"
@@ -56,8 +55,6 @@ type problemType struct {
 func (t *problemType) matches(text []byte) bool {
 	return containsAny(text, t.phrases...) || t.pattern != nil && t.pattern.Match(text)
 }
-
-func (t *problemType) kindOrID() string { return cmp.Or(t.kind, string(t.id)) }
 
 // matchProblemType returns the first problem type that matches the text at the given log level, or nil.
 func matchProblemType(text []byte, level etcdlog.Level, cutOff bool) *problemType {
@@ -263,7 +260,7 @@ func (a *Analysis) recordProblem(t *problemType, m *member, e *etcdlog.Entry, te
 		p.last, p.disarmed = now, hasPrefix(e.Message, "alarm disarmed")
 	}
 
-	name := strings.ReplaceAll(t.kindOrID(), "_", " ")
+	name := strings.ReplaceAll(cmp.Or(t.detail, string(t.id)), "_", " ")
 	a.timeline.add(event{eventKey: eventKey{problemEvent, m, name}, from: e.Time, to: e.Time, took: tally{n: 1}})
 	return p
 }

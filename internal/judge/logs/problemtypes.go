@@ -13,15 +13,6 @@ import (
 // cannot be opened because the disk is full must not be reported as damaged.
 var problemTypes = slices.Concat(hostProblems, dataProblems, clusterProblems, settingProblems, runtimeProblems, fallbackProblems)
 
-// These JSON kinds are shared by several problem types. They are kept for compatibility, and some cover
-// several check IDs.
-const (
-	kindVersion       = "version"
-	kindCannotJoin    = "cannot_join"
-	kindConfiguration = "configuration"
-	kindRejected      = "certificate_rejected"
-)
-
 var hostProblems = []problemType{
 	{
 		id: check.DiskFull, level: etcdlog.Warn, verb: cannotRun, text: "its disk is full",
@@ -40,11 +31,11 @@ var hostProblems = []problemType{
 		text: "could not allocate memory: its host has too little, or its address space (ulimit -v) or locked memory is limited",
 	},
 	{
-		id: check.FileAccessDenied, kind: "permissions", level: etcdlog.Error, verb: doesNotStart, text: "it is not permitted to listen on its port",
+		id: check.FileAccessDenied, level: etcdlog.Error, verb: doesNotStart, text: "it is not permitted to listen on its port",
 		phrases: []string{"bind: permission denied", "bind: operation not permitted"},
 	},
 	{
-		id: check.FileAccessDenied, kind: "permissions", level: etcdlog.Error, verb: doesNotStart, text: "it cannot access a file or directory",
+		id: check.FileAccessDenied, level: etcdlog.Error, verb: doesNotStart, text: "it cannot access a file or directory",
 		phrases: []string{"permission denied", "operation not permitted", "Access is denied", "error listing data dir"},
 	},
 	{
@@ -53,11 +44,11 @@ var hostProblems = []problemType{
 		phrases: []string{"address already in use", "Only one usage of each socket address"},
 	},
 	{
-		id: check.DataDirLocked, kind: "locked", level: etcdlog.Warn, verb: doesNotStart, text: "another process is using its data directory",
+		id: check.DataDirLocked, level: etcdlog.Warn, verb: doesNotStart, text: "another process is using its data directory",
 		phrases: []string{"file already locked"},
 	},
 	{ // etcd logs these phrases whenever opening the database takes ten seconds, even if it is not locked.
-		id: check.DataDirLocked, kind: "locked", level: etcdlog.Warn, verb: doesNotStart,
+		id: check.DataDirLocked, level: etcdlog.Warn, verb: doesNotStart,
 		text:    "its database is slow to open, or another process is using its data directory",
 		phrases: []string{"db file is flocked by another process", "another etcd process is using"},
 	},
@@ -70,7 +61,7 @@ var hostProblems = []problemType{
 		phrases: []string{"on unsupported architecture", "on unsupported platform"},
 	},
 	{
-		id: check.FileDescriptorsExhausted, kind: "file_descriptors", effect: effectDisables, level: etcdlog.Warn, text: "ran out of file descriptors",
+		id: check.FileDescriptorsExhausted, effect: effectDisables, level: etcdlog.Warn, text: "ran out of file descriptors",
 		phrases: []string{"too many open files"},
 	},
 }
@@ -162,21 +153,21 @@ var clusterProblems = []problemType{
 		phrases: []string{"has already been bootstrapped"},
 	},
 	{
-		id: check.MemberRemoved, kind: "removed", level: etcdlog.Warn, exits: true, verb: doesNotStart, text: "it was removed from the cluster",
+		id: check.MemberRemoved, level: etcdlog.Warn, exits: true, verb: doesNotStart, text: "it was removed from the cluster",
 		phrases: []string{"permanently removed from the cluster", "data-dir used by this member must be removed"},
 	},
 	{
-		id: check.V2Data, kind: kindVersion, level: etcdlog.Error, verb: doesNotStart,
+		id: check.V2Data, level: etcdlog.Error, verb: doesNotStart,
 		text:    "its raft snapshot or write-ahead log contains v2 API data, which etcd 3.6 and later reject",
 		phrases: []string{"illegal v2store content", "disallowed custom content in v2store", "disallowed v2 WAL"},
 	},
 	{
-		id: check.EtcdOlderThanData, kind: kindVersion, level: etcdlog.Error, verb: doesNotStart,
+		id: check.EtcdOlderThanData, level: etcdlog.Error, verb: doesNotStart,
 		text:    "the etcd binary that was started is older than the version of its data",
 		phrases: []string{"is lower than determined cluster version", "cannot be downgraded", "cluster has data from version"},
 	},
 	{
-		id: check.VersionDoesNotFit, kind: kindVersion, level: etcdlog.Error, verb: doesNotStart,
+		id: check.VersionDoesNotFit, level: etcdlog.Error, verb: doesNotStart,
 		text: "its etcd version is incompatible with its data or the cluster",
 		phrases: []string{
 			"invalid downgrade", "incompatible with current running cluster", "cannot downgrade storage", "storage schema", "storage version",
@@ -185,17 +176,17 @@ var clusterProblems = []problemType{
 		pattern: lazyregexp.New(`version \S+ is not supported`),
 	},
 	{
-		id: check.JoinPeersUnreachable, kind: kindCannotJoin, level: etcdlog.Error, verb: doesNotStart,
+		id: check.JoinPeersUnreachable, level: etcdlog.Error, verb: doesNotStart,
 		text:    "it cannot join, because none of its peers returns the member list",
 		phrases: []string{"cannot fetch cluster info from peer urls", "from the given URLs"},
 	},
 	{
-		id: check.JoinListDiffers, kind: kindCannotJoin, level: etcdlog.Error, verb: doesNotStart,
+		id: check.JoinListDiffers, level: etcdlog.Error, verb: doesNotStart,
 		text:    "it cannot join, because its --initial-cluster differs from the member list, or a host name in either does not resolve",
 		phrases: []string{"last resolver error (failed to resolve"},
 	},
 	{
-		id: check.JoinListDiffers, kind: kindCannotJoin, level: etcdlog.Error, verb: doesNotStart,
+		id: check.JoinListDiffers, level: etcdlog.Error, verb: doesNotStart,
 		text:    "it cannot join, because its --initial-cluster differs from the member list",
 		phrases: []string{"member count is unequal", "error validating peerURLs", "no match found for existing member"},
 	},
@@ -214,28 +205,28 @@ var clusterProblems = []problemType{
 
 var settingProblems = []problemType{
 	{
-		id: check.FlagUnknown, kind: "unknown_flag", level: etcdlog.Error, verb: doesNotStart,
+		id: check.FlagUnknown, level: etcdlog.Error, verb: doesNotStart,
 		text:    "this version of etcd does not support one of its flags",
 		phrases: []string{"flag provided but not defined", "unrecognized feature gate"},
 	},
 	{
-		id: check.FlagUnknown, kind: "unknown_flag", level: etcdlog.Error, verb: doesNotStart,
+		id: check.FlagUnknown, level: etcdlog.Error, verb: doesNotStart,
 		text: "one of its arguments is not written as a flag", phrases: []string{"is not a valid flag", "bad flag syntax"},
 	},
 	{
-		id: check.VariableConflicts, kind: kindConfiguration, level: etcdlog.Error, verb: doesNotStart,
+		id: check.VariableConflicts, level: etcdlog.Error, verb: doesNotStart,
 		text: "one of its settings is given both as a flag and as a variable", phrases: []string{"conflicting environment variable"},
 	},
 	{
-		id: check.AddressNotOfHost, kind: kindConfiguration, level: etcdlog.Error, verb: doesNotStart,
+		id: check.AddressNotOfHost, level: etcdlog.Error, verb: doesNotStart,
 		text: "its host does not have the address it is configured to listen on", phrases: []string{"bind: cannot assign requested address"},
 	},
 	{ // The outer error says "failed to resolve" even if the names resolved and only the URLs differ.
-		id: check.InitialClusterWrong, kind: kindConfiguration, level: etcdlog.Error, verb: doesNotStart,
+		id: check.InitialClusterWrong, level: etcdlog.Error, verb: doesNotStart,
 		text: "the host name in its own peer URL does not resolve", phrases: []string{`(failed to resolve "`},
 	},
 	{
-		id: check.InitialClusterWrong, kind: kindConfiguration, level: etcdlog.Error, verb: doesNotStart,
+		id: check.InitialClusterWrong, level: etcdlog.Error, verb: doesNotStart,
 		text: "its --initial-cluster does not match its name or its peer URLs",
 		phrases: []string{
 			"but missing from --initial", "couldn't find local name", "to match --initial-cluster", "initial cluster unset",
@@ -244,7 +235,7 @@ var settingProblems = []problemType{
 		pattern: lazyregexp.New(`initial cluster \S+ has duplicate url`),
 	},
 	{
-		id: check.URLInvalid, kind: kindConfiguration, level: etcdlog.Fatal, verb: doesNotStart, text: "one of its URLs is missing or malformed",
+		id: check.URLInvalid, level: etcdlog.Fatal, verb: doesNotStart, text: "one of its URLs is missing or malformed",
 		phrases: []string{
 			`"host:port"`, "expected IP in URL", "unexpected empty host", "--advertise-client-urls is required", "no valid URLs given",
 			"URL must not contain a path", "URL scheme must be", "first path segment in URL", "error setting up listen-", "error setting up advertise-",
@@ -252,31 +243,31 @@ var settingProblems = []problemType{
 		},
 	},
 	{
-		id: check.TimingInvalid, kind: kindConfiguration, level: etcdlog.Fatal, verb: doesNotStart,
+		id: check.TimingInvalid, level: etcdlog.Fatal, verb: doesNotStart,
 		text: "its heartbeat interval or election timeout is out of range", phrases: []string{"--heartbeat-interval", "--election-timeout"},
 	},
 	{
-		id: check.LoggingInvalid, kind: kindConfiguration, level: etcdlog.Fatal, verb: doesNotStart, text: "it cannot set up logging",
+		id: check.LoggingInvalid, level: etcdlog.Fatal, verb: doesNotStart, text: "it cannot set up logging",
 		phrases: []string{
 			"log-output", "logoutput", "--logger=", "unknown logger option", "log rotation config", "can't find journal", "cannot create raft logger",
 			"open sink ", "unknown level ", "unrecognized level",
 		},
 	},
 	{
-		id: check.TLSSettingsInvalid, kind: kindConfiguration, level: etcdlog.Fatal, verb: doesNotStart, text: "its TLS settings are invalid",
+		id: check.TLSSettingsInvalid, level: etcdlog.Fatal, verb: doesNotStart, text: "its TLS settings are invalid",
 		phrases: []string{
 			"cipher suite", "CipherSuites", "unexpected TLS version", "is greater than max version", "AllowedCN", "AllowedHostname",
 			"selfSignedCertValidity", "invalid peer-transport-security",
 		},
 	},
 	{
-		id: check.TokenSettingsInvalid, kind: kindConfiguration, level: etcdlog.Fatal, verb: doesNotStart, text: "its --auth-token is invalid",
+		id: check.TokenSettingsInvalid, level: etcdlog.Fatal, verb: doesNotStart, text: "its --auth-token is invalid",
 		phrases: []string{
 			"auth: invalid auth options", "auth: invalid auth signature", "auth: missing key", "auth: public and private", "signing method", "invalid key: ",
 		},
 	},
 	{
-		id: check.SettingsConflict, kind: kindConfiguration, level: etcdlog.Fatal, verb: doesNotStart, text: "its settings are inconsistent",
+		id: check.SettingsConflict, level: etcdlog.Fatal, verb: doesNotStart, text: "its settings are inconsistent",
 		phrases: []string{
 			"multiple discovery or bootstrap flags", "discovery URL should not be set", "--discovery-endpoints must", "v2 discovery settings",
 			"cannot bind both", "are mutually exclusive", "at the same time", "flags are set", "requires enabling feature gate",
@@ -284,12 +275,12 @@ var settingProblems = []problemType{
 		},
 	},
 	{
-		id: check.ConfigFileUnreadable, kind: kindConfiguration, level: etcdlog.Fatal, verb: doesNotStart, text: "it cannot read its configuration file",
+		id: check.ConfigFileUnreadable, level: etcdlog.Fatal, verb: doesNotStart, text: "it cannot read its configuration file",
 		phrases: []string{"error converting YAML", "error unmarshaling JSON", ".yml: ", ".yaml: "},
 		pattern: lazyregexp.New(`^(failed to verify flags:|error verifying flags,) (open|read) `),
 	},
 	{
-		id: check.SettingInvalid, kind: kindConfiguration, level: etcdlog.Fatal, verb: doesNotStart, text: "one of its settings has an invalid value",
+		id: check.SettingInvalid, level: etcdlog.Fatal, verb: doesNotStart, text: "one of its settings has an invalid value",
 		phrases: []string{
 			"invalid value", "invalid boolean", "flag needs an argument", "unexpected clusterState", "compaction-mode", "compaction mode",
 			"CompactionRetention", "must be >0", "tracing sampling rate", "distributed tracing config", "missing bool value", "cannot set feature gate",
@@ -304,12 +295,12 @@ var runtimeProblems = []problemType{
 		text: "and one of its peers belong to different clusters (cluster ID mismatch)",
 	},
 	{
-		id: check.AlarmActive, detail: cluster.NoSpace, kind: "nospace", effect: effectDisables, level: etcdlog.Warn,
+		id: check.AlarmActive, detail: cluster.NoSpace, effect: effectDisables, level: etcdlog.Warn,
 		text:    "rejected writes: the database reached its quota (NOSPACE alarm)",
 		phrases: []string{"NOSPACE", "database space exceeded", "exceeded backend quota", "etcdserver: no space"},
 	},
 	{
-		id: check.AlarmActive, detail: cluster.Corrupt, kind: "data_inconsistent", effect: effectDisables, level: etcdlog.Warn,
+		id: check.AlarmActive, detail: cluster.Corrupt, effect: effectDisables, level: etcdlog.Warn,
 		text: "rejected requests: the members have different data (CORRUPT alarm)", phrases: []string{"CORRUPT", "etcdserver: corrupt cluster"},
 	},
 	{
@@ -317,7 +308,7 @@ var runtimeProblems = []problemType{
 		phrases: []string{"found data inconsistency", "found different hash values", "found hash mismatch"},
 	},
 	{
-		id: check.AuthRevisionOld, kind: "auth_revision", effect: effectDisables, level: etcdlog.Warn, phrases: []string{"revision in header is old"},
+		id: check.AuthRevisionOld, effect: effectDisables, level: etcdlog.Warn, phrases: []string{"revision in header is old"},
 		text: "rejected requests that it considers older than the last user or role change. " +
 			"If other members do not log the same error, they have applied those writes, and the data differs",
 	},
@@ -346,7 +337,7 @@ var runtimeProblems = []problemType{
 		pattern: lazyregexp.New(`^creating peer listener failed: (x509|tls): `),
 	},
 	{
-		id: check.CertificateWrongName, kind: kindRejected, effect: effectDegrades, level: etcdlog.Warn, handshake: true,
+		id: check.CertificateWrongName, effect: effectDegrades, level: etcdlog.Warn, handshake: true,
 		text: "is rejecting a certificate that does not cover the address at which it is used, " +
 			"for example because it was copied from another host or is used behind NAT",
 		phrases: []string{
@@ -354,12 +345,12 @@ var runtimeProblems = []problemType{
 		},
 	},
 	{
-		id: check.CertificateWrongUsage, kind: kindRejected, effect: effectDegrades, level: etcdlog.Warn, handshake: true,
+		id: check.CertificateWrongUsage, effect: effectDegrades, level: etcdlog.Warn, handshake: true,
 		text:    "is rejecting a certificate that lacks a key usage: member certificates must allow both server and client authentication",
 		phrases: []string{"incompatible key usage"},
 	},
 	{
-		id: check.CertificateOtherCA, kind: kindRejected, effect: effectDegrades, level: etcdlog.Warn, handshake: true,
+		id: check.CertificateOtherCA, effect: effectDegrades, level: etcdlog.Warn, handshake: true,
 		text: "is rejecting a certificate from another CA that has the same name as its own, " +
 			"for example because a rebuilt host has created a new CA",
 		phrases: []string{
@@ -373,12 +364,12 @@ var runtimeProblems = []problemType{
 		phrases: []string{"insecure algorithm", "parent certificate cannot sign"},
 	},
 	{
-		id: check.CertificateOtherCA, kind: kindRejected, effect: effectDegrades, level: etcdlog.Warn, handshake: true,
+		id: check.CertificateOtherCA, effect: effectDegrades, level: etcdlog.Warn, handshake: true,
 		text:    "is rejecting a certificate from a CA that it does not trust, or one that comes without its intermediate CA",
 		phrases: []string{"signed by unknown authority"},
 	},
 	{
-		id: check.CertificateNotAllowed, kind: kindRejected, effect: effectDegrades, level: etcdlog.Warn, handshake: true,
+		id: check.CertificateNotAllowed, effect: effectDegrades, level: etcdlog.Warn, handshake: true,
 		text:    "is rejecting a certificate whose name is not allowed",
 		phrases: []string{"certificate authentication failed", "CommonName authentication failed"},
 	},
@@ -455,16 +446,16 @@ var fallbackProblems = []problemType{
 		phrases: []string{"listener failed"},
 	},
 	{
-		id: check.SettingInvalid, kind: kindConfiguration, level: etcdlog.Fatal, verb: doesNotStart, text: "its settings are wrong",
+		id: check.SettingInvalid, level: etcdlog.Fatal, verb: doesNotStart, text: "its settings are wrong",
 		phrases: []string{"failed to verify flags", "error verifying flags"},
 	},
 	{
-		id: check.DefinitionInvalid, kind: "crashed", level: etcdlog.Fatal, verb: doesNotStart, text: "systemd fails before it runs etcd",
+		id: check.DefinitionInvalid, level: etcdlog.Fatal, verb: doesNotStart, text: "systemd fails before it runs etcd",
 		phrases: []string{"status=203/EXEC"},
 		pattern: lazyregexp.New(`code=exited, status=2[0-4]\d/[A-Z]`), // systemd's own exit codes; see systemd.exec(5).
 	},
-	{id: check.Killed, kind: "crashed", level: etcdlog.Fatal, namesNoCause: true, text: "was killed", phrases: []string{"code=killed, status=9/"}},
-	{id: check.Killed, kind: "crashed", level: etcdlog.Fatal, text: "was killed by SIGQUIT", phrases: []string{"SIGQUIT: quit"}},
-	{id: check.Killed, kind: "crashed", level: etcdlog.Fatal, text: "was killed by SIGABRT", phrases: []string{"SIGABRT: abort"}},
+	{id: check.Killed, level: etcdlog.Fatal, namesNoCause: true, text: "was killed", phrases: []string{"code=killed, status=9/"}},
+	{id: check.Killed, level: etcdlog.Fatal, text: "was killed by SIGQUIT", phrases: []string{"SIGQUIT: quit"}},
+	{id: check.Killed, level: etcdlog.Fatal, text: "was killed by SIGABRT", phrases: []string{"SIGABRT: abort"}},
 	{id: check.Crashed, level: etcdlog.Fatal, namesNoCause: true, mayMatchHarmless: true, phrases: []string{""}},
 }

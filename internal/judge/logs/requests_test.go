@@ -26,7 +26,7 @@ func TestRequestsAreMeasuredWhole(t *testing.T) {
 		r := explain(t, every(1, 0, 5, "warn", "apply request took too long", fields))
 
 		g := slices.Concat(r.Expensive, r.Victims)[0]
-		if got := fmt.Sprintf("%s: %s %d %d", kinds(r), g.Operation, g.LargestBytes, g.MostKeys); got != c.want {
+		if got := fmt.Sprintf("%s: %s %d %d", ids(r), g.Operation, g.LargestBytes, g.MostKeys); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}

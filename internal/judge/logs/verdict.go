@@ -117,7 +117,7 @@ func (a *Analysis) findingForCause(e *causeEvidence) Finding {
 }
 
 func causeFinding(kind cause.Kind, text string, total *symptoms) Finding {
-	f := newFinding(check.IDForCause(kind), string(kind), cluster.Warning, total.from, total.to)
+	f := newFinding(check.IDForCause(kind), cluster.Warning, total.from, total.to)
 	f.Text = text
 	return f
 }
@@ -172,7 +172,7 @@ func (a *Analysis) describeOnCluster(e *causeEvidence, total *symptoms) Finding 
 		return f
 
 	case byRefusals:
-		f := newFinding(check.PeerDown, string(check.PeerDown), cluster.Warning, total.from, total.refusals.last)
+		f := newFinding(check.PeerDown, cluster.Warning, total.from, total.refusals.last)
 		f.Member = a.members.peerLabel(total.refusals.peer)
 		f.Peers = a.failingPeers(byRefusals)
 		f.Text = capitalised(peerNounPhrase(f.Member)) + " was not running, is not listening on its peer URL, or is behind a firewall: " +

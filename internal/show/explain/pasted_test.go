@@ -9,7 +9,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/logs"
 )
 
-// printed returns the kinds of the findings and the report as text, or the error in its place.
+// printed returns the IDs of the findings and the report as text, or the error in its place.
 func printed(t *testing.T, log string) (found, text string) {
 	t.Helper()
 	a := logs.New(start)
@@ -25,7 +25,7 @@ func printed(t *testing.T, log string) (found, text string) {
 	if err := Write(&out, "text", r); err != nil {
 		t.Fatal(err)
 	}
-	return kinds(r), out.String()
+	return ids(r), out.String()
 }
 
 func TestEveryLogFormatParsesAfterAnyLinePrefix(t *testing.T) {
@@ -79,7 +79,7 @@ func TestFailuresOfOtherProgramsAreListed(t *testing.T) {
 
 func TestLinesAreQuotedAndExplained(t *testing.T) {
 	older := line(0, "fatal", "invalid downgrade; server version is lower than determined cluster version", `,"current-server-version":"3.5.35","determined-cluster-version":"3.6"`)
-	for _, c := range []struct{ log, kinds, text string }{
+	for _, c := range []struct{ log, ids, text string }{
 		{older, "version", "current-server-version=3.5.35, determined-cluster-version=3.6"},
 		{older, "version", "is older than"},
 		{older[:strings.Index(older, " version is")], "version", "invalid downgrade; server"},
@@ -90,7 +90,7 @@ func TestLinesAreQuotedAndExplained(t *testing.T) {
 		{"2026-03-04 10:00:00.000000 W | etcdmain: no data-dir provided, using default data-dir ./a", "", "stall or failure"},
 		{line(0, "warn", "invalid auth token", `,"token":"abc.12"`), "", "like: invalid auth token. "},
 	} {
-		if found, out := printed(t, c.log); found != c.kinds || !strings.Contains(out, c.text) {
+		if found, out := printed(t, c.log); found != c.ids || !strings.Contains(out, c.text) {
 			t.Errorf("%s: got %q:\n%s", c.log, found, out)
 		}
 	}
@@ -110,10 +110,10 @@ func TestDataLossHintsAreNotCalledHarmless(t *testing.T) {
 
 func TestPastedLogLinesAreExplained(t *testing.T) {
 	stall := line(0, "warn", "slow fdatasync", `,"took":"2s"`)
-	for _, c := range []struct{ log, kinds, text string }{
+	for _, c := range []struct{ log, ids, text string }{
 		{line(0, "warn", "failed to lock file", `,"error":"fileutil: file already locked"`), "", "harmless"},
 		{line(0, "error", "failed to update storage version", `,"error":"cannot detect storage schema version"`), "", "harmless"},
-		{line(0, "info", "db file is flocked by another process, or taking too long", ""), "locked", ""},
+		{line(0, "info", "db file is flocked by another process, or taking too long", ""), "data_dir_locked", ""},
 		{line(0, "warn", "rejected connection on peer endpoint", `,"error":"tls: client didn't provide a certificate"`), "", "port check"},
 		{line(0, "warn", "rejected connection", `,"error":"EOF"`), "", "port checks"},
 		{`2026-03-04 10:00:00.000000 I | embed: rejected connection from "a" (error "x509: certificate has expired", ServerName "")`, "certificate_expired", ""},
@@ -131,7 +131,7 @@ func TestPastedLogLinesAreExplained(t *testing.T) {
 		{"F1020 09:11:40.326219 1 server.go:244] leaderelection lost", "client_error", "not etcd's"},
 		{`[WARN] [etcd/etcd_kv.go:648] ["Slow etcd operation save"] ["time spent"=7s]`, "client_error", "etcd's own log"},
 		{"remote error: tls: bad certificate", "client_error", "rejected the other's certificate"},
-		{`2026-03-04 10:00:00.000000 W | etcdserver: failed to apply request "header:<ID:7 > put:<key:\"/k\" >" with response "" took (76µs) to execute, err is auth: revision in header is old`, "auth_revision", "EtcdMemberDataDiffers"},
+		{`2026-03-04 10:00:00.000000 W | etcdserver: failed to apply request "header:<ID:7 > put:<key:\"/k\" >" with response "" took (76µs) to execute, err is auth: revision in header is old`, "auth_revision_old", "EtcdMemberDataDiffers"},
 		{"Error: unhealthy cluster", "client_error", "any of its endpoints"},
 		{`exec: "curl": executable file not found in $PATH`, "client_error", "tasks.md#health-checks"},
 		{"failed to receive watch request from gRPC stream: stream error: stream ID 3; CANCEL", "client_error", "harmless"},
@@ -145,12 +145,12 @@ func TestPastedLogLinesAreExplained(t *testing.T) {
 		{`{"level":"warn","logger":"etcd-client","msg":"retrying of unary invoker failed","error":"DeadlineExceeded: connection refused"}`, "client_error", "Nothing is listening"},
 		{"member ab has already been bootstrapped", "already_bootstrapped", "--data-dir"},
 		{stall[:70] + "\n" + stall[70:] + "what\n" + line(0, "info", "x", ""), "", "Most of the input"},
-		{slowRead(0, "\x00\x01/a", time.Second, 9), "unknown", "(binary keys)"},
+		{slowRead(0, "\x00\x01/a", time.Second, 9), "cause_unknown", "(binary keys)"},
 	} {
 		r := explain(t, c.log)
 		var out strings.Builder
-		if err := Write(&out, "text", r); err != nil || kinds(r) != c.kinds || !strings.Contains(out.String(), c.text) {
-			t.Errorf("%s: got %q, %v:\n%s", c.log, kinds(r), err, &out)
+		if err := Write(&out, "text", r); err != nil || ids(r) != c.ids || !strings.Contains(out.String(), c.text) {
+			t.Errorf("%s: got %q, %v:\n%s", c.log, ids(r), err, &out)
 		}
 	}
 }

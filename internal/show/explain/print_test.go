@@ -30,10 +30,10 @@ func explain(t testing.TB, inputs ...string) logs.Report {
 	return r
 }
 
-func kinds(r logs.Report) string {
+func ids(r logs.Report) string {
 	var all []string
 	for _, f := range r.Findings {
-		all = append(all, f.Kind)
+		all = append(all, string(f.ID))
 	}
 	return strings.Join(all, " ")
 }
