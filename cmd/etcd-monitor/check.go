@@ -72,7 +72,7 @@ func (c *checkConfig) run(ctx context.Context, stdout, stderr io.Writer) error {
 		routeWarnings = append(routeWarnings, config.Warning(secret))
 	}
 
-	routes := explainCustomRoutes(f, !config.HasChannels(f.Alerts()))
+	routes := explainCustomRoutes(f, !f.Alerts().HasChannels())
 	for _, w := range slices.Concat(loaded.Warnings, routeWarnings, routes.Warnings, checkHistory(ctx, f)) {
 		if w.Key != "" { // A warning without a key applies to the whole file.
 			w.Message = w.Key + ": " + w.Message

@@ -27,7 +27,7 @@ func withCustomRoutes(c *config.File) (*config.File, []config.Warning, error) {
 // explainCustomRoutes says what the custom routes do, if they have been read. A failure is only a warning, because
 // the routes can be rendered without it.
 func explainCustomRoutes(c *config.File, besideOwnRoutes bool) promcheck.CustomRoutesReport {
-	if config.CustomRoutesOf(c.Alerts()).Top == nil {
+	if c.Alerts().CustomRoutes().Top == nil {
 		return promcheck.CustomRoutesReport{}
 	}
 

@@ -63,7 +63,7 @@ func (r *renderAlertmanager) run(ctx context.Context, stdout, stderr io.Writer) 
 	if err != nil {
 		return err
 	}
-	if c.ExternalURL() == nil && config.UsesBundledReceiver(c.Alerts(), "console") {
+	if c.ExternalURL() == nil && c.Alerts().UsesBundledReceiver("console") {
 		fmt.Fprintf(stderr, "%sAlertmanager will send alerts to etcd-monitor at %s for logging: set api.external_url if this address is wrong\n",
 			cli.WarningPrefix, exporter)
 	}
@@ -142,7 +142,7 @@ func alertmanagerConfig(stderr io.Writer, c *config.File, exporter *url.URL, sec
 func warnIfWebhookTokenMissing(stderr io.Writer, c *config.File, exporter *url.URL) {
 	console, host := c.Alerts().Console, exporter.Hostname()
 	local := host == "localhost" || net.ParseIP(host).IsLoopback()
-	if !config.UsesBundledReceiver(c.Alerts(), "console") || console.TokenFile != "" || local {
+	if !c.Alerts().UsesBundledReceiver("console") || console.TokenFile != "" || local {
 		return
 	}
 
@@ -161,7 +161,7 @@ func unroutedSeverities(c *config.File, custom promcheck.CustomRoutesReport) []s
 	var unrouted []string
 	for _, severity := range config.Severities {
 		hasRoute := slices.ContainsFunc(c.Values(), func(v config.Value) bool { return v.Key == "alerts.routes."+severity })
-		onlyLogged := slices.Equal(alerts.Routes[severity], []string{"console"}) && config.UsesBundledReceiver(alerts, "console")
+		onlyLogged := slices.Equal(alerts.Routes[severity], []string{"console"}) && alerts.UsesBundledReceiver("console")
 		if (onlyLogged || alerts.CatchAll() == "") && !hasRoute && !custom.Delivers(severity) {
 			unrouted = append(unrouted, severity)
 		}

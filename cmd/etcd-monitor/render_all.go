@@ -61,7 +61,7 @@ func (r *renderAll) run(ctx context.Context, stdout, stderr io.Writer) error {
 		fmt.Fprintf(stderr, "%sPrometheus and Alertmanager will look for etcd-monitor at %s: "+
 			"set api.external_url or --web.external-url if this address is wrong\n", cli.WarningPrefix, b.Exporter)
 	}
-	if b.HasChannels() || slices.Contains(config.CustomRoutesOf(b.Config.Alerts()).Used, "console") {
+	if b.HasChannels() || slices.Contains(b.Config.Alerts().CustomRoutes().Used, "console") {
 		warnIfWebhookTokenMissing(stderr, b.Config, b.Exporter)
 	}
 	_, err = fmt.Fprintf(stdout, "Wrote %s to %s\n\n%s", display.Count(len(files), "file"), b.Dir, instructions)

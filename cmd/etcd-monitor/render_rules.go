@@ -57,9 +57,9 @@ func (f ruleFlags) options(c *config.File, path string) (rules.Options, error) {
 		Links: rules.Links{Runbooks: *f.runbooks, Dashboards: *f.grafana}, Site: c.Prometheus(), Quotas: quotas,
 		NoHelpers: !c.HelperAlerts(), Watchdog: c.WatchdogHasReceiver(), ExporterURL: exporter.String(),
 	}
-	o = rulefile.WithDataVolumes(o, c.DataVolumes())
-	o = rulefile.WithCustomRules(o, c.CustomRules())
-	o = rulefile.WithPlatforms(o, c.Clusters())
+	o = o.WithDataVolumes(c.DataVolumes())
+	o = o.WithCustomRules(c.CustomRules())
+	o = o.WithPlatforms(c.Clusters())
 	if u := c.ExternalURL(); u != nil {
 		o.StatusPage = u.String()
 	}
@@ -108,7 +108,7 @@ func ruleSetCommand(cmd *kingpin.CmdClause, runbooks *string, format func(string
 			printDataVolumeNote(stderr, c, cmd.FullCommand())
 		}
 		printCustomRuleNotes(stderr, c, *name)
-		o = rulefile.WithWarnings(o, func(text string) { fmt.Fprintln(stderr, cli.WarningPrefix+text) })
+		o = o.WithWarnings(func(text string) { fmt.Fprintln(stderr, cli.WarningPrefix+text) })
 		return format(*name, o)
 	})
 }

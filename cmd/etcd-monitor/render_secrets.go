@@ -40,7 +40,7 @@ func inlineSecrets(c *config.File) (secrets []config.Problem) {
 	info, err := os.Stat(file)
 	isPublic := err == nil && info.Mode()&0o004 != 0 && !isClosedToOthers(filepath.Dir(file))
 
-	for _, secret := range config.CustomRoutesOf(c.Alerts()).Secrets {
+	for _, secret := range c.Alerts().CustomRoutes().Secrets {
 		if !secret.IsWebhookURL || !isPublic {
 			secrets = append(secrets, secret.Problem)
 		}

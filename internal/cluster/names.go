@@ -67,7 +67,7 @@ func (v *Verdict) takeOwnNames(o Observation, r roster) {
 
 // IsShared reports whether several running members have this ID. Measurements are kept by ID, so it is
 // then unknown which of the members they describe.
-func IsShared(v *Verdict, id ID) bool {
+func (v *Verdict) IsShared(id ID) bool {
 	hasID := func(m Member) bool { return m.ID == id }
 	first := slices.IndexFunc(v.Members, hasID)
 	return first >= 0 && slices.ContainsFunc(v.Members[first+1:], hasID)

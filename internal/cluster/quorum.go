@@ -73,7 +73,7 @@ func (v *Verdict) quorum(o Observation, main ID, r roster, list chosenList) (Opt
 }
 
 // QuorumIsInferred reports whether the quorum counts as lost although some voters could not be asked.
-func QuorumIsInferred(v *Verdict) bool { return v.quorumInferred }
+func (v *Verdict) QuorumIsInferred() bool { return v.quorumInferred }
 
 // anyReadConfirmed reports whether an endpoint served a linearizable read, unless that endpoint is
 // known to belong to another cluster.

@@ -16,8 +16,8 @@ type Responder struct {
 }
 
 // Responders lists the member that responded at each endpoint. The list is empty unless the endpoints belong
-// to several clusters. Responders is not a method of Verdict, because that would add it to the public API.
-func Responders(v *Verdict) []Responder { return v.responders }
+// to several clusters.
+func (v *Verdict) Responders() []Responder { return v.responders }
 
 func (v *Verdict) recordResponders(o Observation) {
 	if len(v.ClusterIDs) < 2 {
@@ -43,7 +43,7 @@ func (v *Verdict) recordResponders(o Observation) {
 
 // ProxiedMembers lists the members that returned their Status through a load balancer or a proxy. Such a Status
 // is not in Verdict.Members, because it may come from another member in the next round.
-func ProxiedMembers(v *Verdict) []Member { return v.proxied }
+func (v *Verdict) ProxiedMembers() []Member { return v.proxied }
 
 func (v *Verdict) recordProxied(o Observation, list chosenList) {
 	for _, a := range o.Answers {

@@ -8,9 +8,8 @@ type SplitBrainSide struct {
 	Members []*Member // the leader comes first if it has responded
 }
 
-// SplitBrainSides returns the sides of a split brain, or nil if there is no split brain. It is not a method
-// of Verdict, because that would add it to the public API.
-func SplitBrainSides(v *Verdict) []SplitBrainSide {
+// SplitBrainSides returns the sides of a split brain, or nil if there is no split brain.
+func (v *Verdict) SplitBrainSides() []SplitBrainSide {
 	if !IsTrue(v.SplitBrain.Leaders) {
 		return nil
 	}
@@ -57,8 +56,8 @@ func sideOf(follower *Member, sides []SplitBrainSide) int {
 
 // LeaderOf returns the label of the confirmed leader for the given member, or "" if there is none.
 // The result is the same for all members unless there is a split brain.
-func LeaderOf(v *Verdict, label string) string {
-	for _, h := range SplitBrainSides(v) {
+func (v *Verdict) LeaderOf(label string) string {
+	for _, h := range v.SplitBrainSides() {
 		if h.Leader == label || slices.ContainsFunc(h.Members, func(m *Member) bool { return m.Label == label }) {
 			return h.Leader
 		}
@@ -71,4 +70,4 @@ func LeaderOf(v *Verdict, label string) string {
 }
 
 // IsConfirmedLeader reports whether m is a confirmed leader. In a split brain, each side has one.
-func IsConfirmedLeader(v *Verdict, m *Member) bool { return LeaderOf(v, m.Label) == m.Label }
+func (v *Verdict) IsConfirmedLeader(m *Member) bool { return v.LeaderOf(m.Label) == m.Label }

@@ -20,7 +20,7 @@ func TestQuorumIsInferredOnlyIfVoterWasNotAsked(t *testing.T) {
 		true:  three.round(up(m1).leaderless(2), killed(m2)),
 		false: three.round(up(m1).leaderless(2), killed(m2), killed(m3)),
 	} {
-		if v := Judge(r.Observation); QuorumIsInferred(&v) != want {
+		if v := Judge(r.Observation); v.QuorumIsInferred() != want {
 			t.Errorf("inferred: %t, want %t", !want, want)
 		}
 	}

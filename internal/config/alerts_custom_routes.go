@@ -47,19 +47,19 @@ func (f *File) WithCustomRoutes(routes CustomRoutes) (*File, []Warning, error) {
 	return &File{&completed}, d.warnings, nil
 }
 
-// CustomRoutesOf returns the site's own routes. It is a function because the methods of Alerts are public API.
-func CustomRoutesOf(a Alerts) CustomRoutes { return a.customRoutes }
+// CustomRoutes returns the site's own routes.
+func (a Alerts) CustomRoutes() CustomRoutes { return a.customRoutes }
 
 // UsesBundledReceiver reports whether a channel is enabled, and not replaced by a receiver of the site's.
-func UsesBundledReceiver(a Alerts, channel string) bool {
+func (a Alerts) UsesBundledReceiver(channel string) bool {
 	return a.Enabled(channel) && !slices.Contains(a.customRoutes.Defined, channel)
 }
 
 // HasChannels reports whether a notification channel is configured. The bundled console does not count, because it
 // is on by default and notifies nobody.
-func HasChannels(a Alerts) bool {
+func (a Alerts) HasChannels() bool {
 	return slices.ContainsFunc(Channels, func(channel string) bool {
-		return a.Enabled(channel) && (channel != "console" || !UsesBundledReceiver(a, channel))
+		return a.Enabled(channel) && (channel != "console" || !a.UsesBundledReceiver(channel))
 	})
 }
 

@@ -11,7 +11,7 @@ const noPagingKey = "alerts.no_paging"
 
 // ChannelsFor returns the channels that receive the alerts of a severity: those of its route, or else the
 // catch-all channel.
-func ChannelsFor(a Alerts, severity string) []string {
+func (a Alerts) ChannelsFor(severity string) []string {
 	if len(a.Routes[severity]) == 0 && a.CatchAll() != "" {
 		return []string{a.CatchAll()}
 	}
@@ -20,12 +20,12 @@ func ChannelsFor(a Alerts, severity string) []string {
 
 // NoPagingChannelsFor is like ChannelsFor, but for the clusters in NoPaging. It never returns PagerDuty. Critical
 // alerts, and those that would go only to PagerDuty, get the channels for warnings.
-func NoPagingChannelsFor(a Alerts, severity string) []string {
+func (a Alerts) NoPagingChannelsFor(severity string) []string {
 	pages := func(channel string) bool { return channel == "pagerduty" }
 
-	channels := slices.DeleteFunc(ChannelsFor(a, severity), pages)
+	channels := slices.DeleteFunc(a.ChannelsFor(severity), pages)
 	if severity == "critical" || len(channels) == 0 {
-		return slices.DeleteFunc(ChannelsFor(a, "warning"), pages)
+		return slices.DeleteFunc(a.ChannelsFor("warning"), pages)
 	}
 	return channels
 }
@@ -36,7 +36,7 @@ func (d *document) checkNoPaging(a Alerts) {
 		return
 	}
 
-	channels := NoPagingChannelsFor(a, "critical")
+	channels := a.NoPagingChannelsFor("critical")
 
 	// The console is on by default, so it replaces a page only if the user has chosen it.
 	loggedByDefault := slices.Equal(channels, []string{"console"}) && !d.isExplicit("alerts.routes.warning")
@@ -78,7 +78,7 @@ func (d *document) warnNoPaging(a Alerts) {
 // whyNoPagingChangesNothing returns "" if the clusters in NoPaging have other receivers than the rest.
 func whyNoPagingChangesNothing(a Alerts) string {
 	diverts := func(severity string) bool {
-		usual, diverted := ChannelsFor(a, severity), NoPagingChannelsFor(a, severity)
+		usual, diverted := a.ChannelsFor(severity), a.NoPagingChannelsFor(severity)
 		return slices.ContainsFunc(usual, func(channel string) bool { return !slices.Contains(diverted, channel) })
 	}
 

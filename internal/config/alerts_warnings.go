@@ -66,7 +66,7 @@ func (d *document) warnUnroutedChannels(a Alerts) {
 		}
 
 		path := customRoutesKey
-		if UsesBundledReceiver(a, channel) {
+		if a.UsesBundledReceiver(channel) {
 			path = "alerts." + channel + ".enabled"
 		}
 		d.warnNoEffect(d.settings[path].origin, path, "has no effect: alerts.routes sends nothing to %s", channel)

@@ -62,7 +62,7 @@ func (f *File) CustomRules() []CustomRule {
 }
 
 // DemotesSibling reports whether a custom rule turns a page into a second warning of the same name.
-func DemotesSibling(a Alerts) bool {
+func (a Alerts) DemotesSibling() bool {
 	return slices.ContainsFunc(a.customRules, func(r CustomRule) bool { return r.Alert.HasSibling && r.ChangesSeverity() })
 }
 

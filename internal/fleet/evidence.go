@@ -22,7 +22,7 @@ func (v *View) Evidence(now time.Time) *check.Evidence {
 	}
 
 	for id, u := range v.Usage {
-		check.SetRequestLatencies(e, id, u.latencies)
+		e.SetRequestLatencies(id, u.latencies)
 		if u.Requests.OK {
 			e.Clients[id] = u.Versions
 		}

@@ -8,7 +8,7 @@ import (
 
 // ClientURLsOf returns the URLs that a member advertises to clients, and those at which we contact it. The
 // two differ behind a tunnel, or if only one of them uses a host name. The list may have duplicates.
-func ClientURLsOf(v *View, m *cluster.Member) []string {
+func (v *View) ClientURLsOf(m *cluster.Member) []string {
 	urls := slices.Clone(cluster.FindMember(v.Verdict.List, m.ID).ClientURLs)
 	if endpoint, known := v.Endpoints[m.ID]; known {
 		urls = append(urls, endpoint)

@@ -216,5 +216,5 @@ func (w *metricWindow) usage() Usage {
 	if seconds >= readingWindow.Seconds() {
 		u.SlowWatchers = w.slowWatchers
 	}
-	return WithRequestLatencies(u, w.latencies)
+	return u.WithRequestLatencies(w.latencies)
 }

@@ -18,10 +18,10 @@ type slowReading struct {
 
 // RequestLatencies returns the latency of a member's recent client requests, by kind of request. It is
 // empty if etcd does not measure them, and until the member's metrics have been read twice.
-func RequestLatencies(u Usage) []cluster.RequestLatency { return u.latencies }
+func (u Usage) RequestLatencies() []cluster.RequestLatency { return u.latencies }
 
 // WithRequestLatencies returns u with the given result of RequestLatencies.
-func WithRequestLatencies(u Usage, latencies []cluster.RequestLatency) Usage {
+func (u Usage) WithRequestLatencies(latencies []cluster.RequestLatency) Usage {
 	u.latencies = latencies
 	return u
 }

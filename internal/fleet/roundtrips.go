@@ -16,7 +16,7 @@ type roundTrips struct {
 
 // RoundTrip returns the mean of a member's recent round trips to a peer, in seconds. It is unknown if the
 // member has measured none in the period of u.
-func RoundTrip(u Usage, peer cluster.ID) cluster.Opt[float64] {
+func (u Usage) RoundTrip(peer cluster.ID) cluster.Opt[float64] {
 	for _, trips := range u.roundTrips {
 		if trips.peer == peer {
 			return cluster.Known(trips.seconds / float64(trips.count))

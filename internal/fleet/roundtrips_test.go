@@ -26,7 +26,7 @@ func TestRoundTripIgnoresTimeBeforeWindow(t *testing.T) {
 		windows.record(1, cluster.Digest{At: start.Add(time.Duration(i) * 10 * time.Second), Histograms: []cluster.DigestHistogram{trips}}, none, 10*time.Second)
 
 		_, usage := windows.since(time.Time{})
-		if got := RoundTrip(usage[1], 0xb); got != c.want {
+		if got := usage[1].RoundTrip(0xb); got != c.want {
 			t.Errorf("reading %d: %v, want %v", i, got, c.want)
 		}
 	}

@@ -17,7 +17,7 @@ func (m *monitor) writeProbeGuard(quotasDue time.Time) func() (bool, *cluster.Fa
 		if v.Start.IsZero() {
 			return true, nil
 		}
-		v.Members = slices.Concat(v.Members, cluster.ProxiedMembers(&v))
+		v.Members = slices.Concat(v.Members, v.ProxiedMembers())
 		return shouldSkipWrite(&v, m.metrics.Quotas(v.Members, m.config().QuotaBytes), time.Now().Before(quotasDue))
 	}
 }

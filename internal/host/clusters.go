@@ -135,7 +135,7 @@ func (h *Host) Running(member *Member) *Host {
 // cluster.
 func (h *Host) Claim(v *cluster.Verdict) {
 	missed := func(m *Member) bool {
-		id := Identify(h, m, v)
+		id := h.Identify(m, v)
 		return m.Process == nil && id.Corroborated && !cluster.IsTrue(id.Live.Up)
 	}
 

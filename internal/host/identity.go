@@ -53,9 +53,8 @@ func (id Identity) MustJoin() bool {
 // AwaitsStart reports whether the member was added, and has yet to take that place.
 func (id Identity) AwaitsStart() bool { return id.MustJoin() && isUnstarted(id.Entry) }
 
-// Identify finds a member of this host in the member list. It is not a method of Host, because that would add its
-// result type to the public API.
-func Identify(h *Host, m *Member, v *cluster.Verdict) Identity {
+// Identify finds a member of this host in the member list.
+func (h *Host) Identify(m *Member, v *cluster.Verdict) Identity {
 	id := h.place(m, v)
 	id.Clashes = slices.ContainsFunc(v.List, func(l cluster.ListedMember) bool {
 		return l.ID != id.Entry.ID && (m.hasNameOf(l) || m.hasPeerURLOf(l))

@@ -95,7 +95,7 @@ func TestIdentifyFindsStandingAndEntry(t *testing.T) {
 	} {
 		s := newIdentityScene()
 		c.given(s)
-		if got := Identify(&s.here, &s.Member, &s.verdict); got.Standing != c.standing || got.Entry.ID != c.entry {
+		if got := s.here.Identify(&s.Member, &s.verdict); got.Standing != c.standing || got.Entry.ID != c.entry {
 			t.Errorf("%s: standing %d and entry %v, want %d and %v", name, got.Standing, got.Entry.ID, c.standing, c.entry)
 		}
 	}

@@ -9,9 +9,8 @@ import (
 )
 
 // UnlistedPeers returns the peers that appear in a local member's --initial-cluster but not in the member
-// list. They may have been removed long ago, or may be running as a separate cluster. It is not a method of
-// Host, because that would add its result type to the public API.
-func UnlistedPeers(h *Host, list []cluster.ListedMember) (peers []cluster.UnlistedPeer) {
+// list. They may have been removed long ago, or may be running as a separate cluster.
+func (h *Host) UnlistedPeers(list []cluster.ListedMember) (peers []cluster.UnlistedPeer) {
 	for _, m := range h.Members {
 		if m.namesakeIn(list).ID == 0 || m.Foreign || !m.Quotable() {
 			continue

@@ -102,7 +102,7 @@ func newRouteTrial(c *config.File, now time.Time) (*routeTrial, error) {
 	}
 
 	t := &routeTrial{now: now, byOrigin: map[config.Origin]*customRoute{}, coverages: map[string]coverage{}, undelivered: map[string]bool{}}
-	file := config.CustomRoutesOf(c.Alerts())
+	file := c.Alerts().CustomRoutes()
 	if err := file.Top.Decode(&t.routing); err != nil {
 		return nil, err
 	}

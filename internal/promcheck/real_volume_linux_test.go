@@ -34,7 +34,7 @@ func TestPageAboutRealVolumePrecedesExitOfEtcd(t *testing.T) {
 		{Cluster: "prod", Matchers: fmt.Sprintf(`job="node",mountpoint=%q`, dir)},
 		{Cluster: "mistaken", Matchers: fmt.Sprintf(`job="node",mountpoint=%q`, etcd.Member(0).DataDir())},
 	}
-	text, err := rules.Render(rulefile.DataVolume, rulefile.WithDataVolumes(rules.Options{}, volumes))
+	text, err := rules.Render(rulefile.DataVolume, rules.Options{}.WithDataVolumes(volumes))
 	etcdtest.OK(t, err)
 	server := startPrometheus(t, fmt.Sprintf(`
 global: {scrape_interval: 5s, evaluation_interval: 5s}

@@ -11,7 +11,6 @@ import (
 	"github.com/prometheus/common/model"
 	"go.yaml.in/yaml/v4"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/alerting/rulefile"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -119,7 +118,7 @@ type ruleSet struct {
 }
 
 func readSet(name string, site promql.Site, volumes []config.DataVolume, custom ...config.CustomRule) (*ruleSet, error) {
-	all, err := readRules(name, rulefile.WithDataVolumes(rulefile.WithCustomRules(rules.Options{Site: site}, custom), volumes))
+	all, err := readRules(name, rules.Options{Site: site}.WithCustomRules(custom).WithDataVolumes(volumes))
 	if err != nil {
 		return nil, err
 	}

@@ -13,9 +13,8 @@ const copyComment = `# Alertmanager does not fall back to your default receiver 
 # Move it after your own routes, so that it gets only the alerts that they do not take.`
 
 // CustomAdditions returns the additions for a site that has custom routes but no channel: those of Mutes, or of
-// Inhibitions if it has no helper alerts, and the custom routes. It is a function because the methods of Delivery
-// are public API.
-func CustomAdditions(d *Delivery, a config.Alerts, templates string, hasHelpers bool) ([]byte, error) {
+// Inhibitions if it has no helper alerts, and the custom routes.
+func (d *Delivery) CustomAdditions(a config.Alerts, templates string, hasHelpers bool) ([]byte, error) {
 	top, err := d.parseConfig()
 	if err != nil {
 		return nil, err
@@ -29,7 +28,7 @@ func CustomAdditions(d *Delivery, a config.Alerts, templates string, hasHelpers 
 
 	for _, receiver := range yamlnode.Items(yamlnode.Get(top, "receivers")) {
 		name := yamlnode.Text(receiver, "name")
-		if slices.Contains(config.CustomRoutesOf(a).Used, name) || name == "nobody" && hasHelpers {
+		if slices.Contains(a.CustomRoutes().Used, name) || name == "nobody" && hasHelpers {
 			prefixName(receiver, "name")
 			receivers = append(receivers, receiver)
 		}

@@ -36,7 +36,7 @@ func LoadCustomRoutes(c *config.File, templates map[string][]byte) (*config.File
 
 // customList returns a copy of one of the lists in the file of custom routes.
 func customList(a config.Alerts, key string) []*yaml.Node {
-	list := yamlnode.Get(config.CustomRoutesOf(a).Top, key)
+	list := yamlnode.Get(a.CustomRoutes().Top, key)
 	if list == nil {
 		return nil
 	}
@@ -47,7 +47,7 @@ func customList(a config.Alerts, key string) []*yaml.Node {
 // entries, so that the site's settings pass unchanged.
 func (r *renderer) addCustomDefinitions() {
 	receivers := yamlnode.Get(r.root, "receivers")
-	if filecheck.NamesMailServer(config.CustomRoutesOf(r.alerts).Top) && r.alerts.Email.Enabled {
+	if filecheck.NamesMailServer(r.alerts.CustomRoutes().Top) && r.alerts.Email.Enabled {
 		r.confineMailSettings(receivers.Content)
 	}
 	receivers.Content = append(receivers.Content, customList(r.alerts, "receivers")...)
@@ -93,7 +93,7 @@ func Leaves(a config.Alerts, severity string, noPaging bool) []*yaml.Node {
 	if noPaging {
 		return r.noPagingLeaves(severity)
 	}
-	return r.leaves(config.ChannelsFor(a, severity))
+	return r.leaves(a.ChannelsFor(severity))
 }
 
 // withoutPagerDuty returns the routes for the clusters that do not page. Their alerts skip a route to PagerDuty,

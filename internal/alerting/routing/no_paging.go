@@ -9,7 +9,6 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/alerting/yamlnode"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
 // addNoPagingRoutes diverts the alerts of the clusters in alerts.no_paging from every route that can page.
@@ -23,7 +22,7 @@ func (r *renderer) addNoPagingRoutes() {
 	var routes []*yaml.Node
 	for _, route := range list.Content {
 		severity := severityOf(route)
-		if severity == "critical" || severity != "" && r.canPage(config.ChannelsFor(r.alerts, severity)...) {
+		if severity == "critical" || severity != "" && r.canPage(r.alerts.ChannelsFor(severity)...) {
 			routes = append(routes, r.noPagingCopy(route, severity))
 		}
 		routes = append(routes, route)
@@ -38,12 +37,12 @@ func (r *renderer) addNoPagingRoutes() {
 
 // canPage reports whether an alert for these channels can reach PagerDuty, either directly or by a custom route.
 func (r *renderer) canPage(channels ...string) bool {
-	return slices.Contains(channels, "pagerduty") || slices.Contains(config.CustomRoutesOf(r.alerts).Used, "pagerduty")
+	return slices.Contains(channels, "pagerduty") || slices.Contains(r.alerts.CustomRoutes().Used, "pagerduty")
 }
 
 // noPagingLeaves returns the routes that deliver a severity for these clusters. "" stands for any other severity.
 func (r *renderer) noPagingLeaves(severity string) []*yaml.Node {
-	return withoutPagerDuty(r.leaves(config.NoPagingChannelsFor(r.alerts, severity)), "")
+	return withoutPagerDuty(r.leaves(r.alerts.NoPagingChannelsFor(severity)), "")
 }
 
 // noPagingCopy returns a severity's route for the clusters that do not page, with the same grouping and timing.

@@ -29,7 +29,7 @@ func (r *renderer) configureReceivers() {
 		case "webhook":
 			kept = append(kept, r.webhookReceivers(n)...)
 		default:
-			if config.UsesBundledReceiver(r.alerts, name) {
+			if r.alerts.UsesBundledReceiver(name) {
 				r.configureReceiver(name, n)
 				kept = append(kept, n)
 			}
@@ -62,7 +62,7 @@ func (r *renderer) configureReceiver(name string, n *yaml.Node) {
 // webhookReceivers creates the receivers for the webhook and console channels by copying the bundled webhook receiver.
 func (r *renderer) webhookReceivers(bundled *yaml.Node) []*yaml.Node {
 	var made []*yaml.Node
-	if config.UsesBundledReceiver(r.alerts, "webhook") {
+	if r.alerts.UsesBundledReceiver("webhook") {
 		n := yamlnode.Clone(bundled)
 		c := yamlnode.Items(yamlnode.Get(n, "webhook_configs"))[0]
 		yamlnode.Drop(c, "url", "http_config")
@@ -74,7 +74,7 @@ func (r *renderer) webhookReceivers(bundled *yaml.Node) []*yaml.Node {
 		made = append(made, n)
 	}
 
-	if config.UsesBundledReceiver(r.alerts, "console") {
+	if r.alerts.UsesBundledReceiver("console") {
 		n := yamlnode.Clone(bundled)
 		yamlnode.Set(n, "name", "console")
 		c := yamlnode.Items(yamlnode.Get(n, "webhook_configs"))[0]

@@ -16,7 +16,7 @@ func VersionRequirements(a config.Alerts) []string {
 	if a.WatchdogFile != "" {
 		all = append(all, "alerts.watchdog_url_file requires Alertmanager 0.26"+refused+"url_file.")
 	}
-	if config.UsesBundledReceiver(a, "webhook") {
+	if a.UsesBundledReceiver("webhook") {
 		all = append(all, "alerts.webhook requires Alertmanager 0.26"+refused+"url_file.")
 
 		switch headers := config.SplitHeaders(a.Webhook); {

@@ -12,8 +12,8 @@ import (
 )
 
 // WithCustomRules returns o with a configuration's changes to single alerts. Those for other rule files are
-// skipped. It is a function because the fields and methods of Options are public API.
-func WithCustomRules(o Options, changes []config.CustomRule) Options {
+// skipped.
+func (o Options) WithCustomRules(changes []config.CustomRule) Options {
 	o.customRules = changes
 	return o
 }

@@ -34,9 +34,8 @@ const (
 // volumeSeparator joins the clusters in the expression of availableRecord. No other line there may start with "or".
 const volumeSeparator = "\nor "
 
-// WithDataVolumes returns o with the clusters' data volumes. It is a function because the fields and methods of
-// Options are public API.
-func WithDataVolumes(o Options, volumes []config.DataVolume) Options {
+// WithDataVolumes returns o with the clusters' data volumes.
+func (o Options) WithDataVolumes(volumes []config.DataVolume) Options {
 	o.volumes = volumes
 	return o
 }
@@ -119,7 +118,7 @@ func quoteReplacement(text string) string {
 // withVolumeObject returns the Exporter rules as PrometheusRule objects, followed by those of the DataVolume rules.
 // They never share an object, because the latter grow with the number of clusters.
 func (m Manifest) withVolumeObject(files fs.FS, o Options) ([]byte, error) {
-	objects, err := m.renderObjects(files, Exporter, WithDataVolumes(o, nil))
+	objects, err := m.renderObjects(files, Exporter, o.WithDataVolumes(nil))
 	if err != nil {
 		return nil, err
 	}

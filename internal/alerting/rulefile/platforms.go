@@ -82,9 +82,8 @@ func withoutShell(command, log string) string {
 	return etcd + "status; " + log
 }
 
-// WithPlatforms returns o with the platforms that are configured for the clusters. It is a function because the
-// fields and methods of Options are public API.
-func WithPlatforms(o Options, clusters []config.Cluster) Options {
+// WithPlatforms returns o with the platforms that are configured for the clusters.
+func (o Options) WithPlatforms(clusters []config.Cluster) Options {
 	o.platforms = clustersByPlatform{}
 	for _, c := range clusters {
 		o.platforms[c.Site.Name] = append(o.platforms[c.Site.Name], strconv.Quote(c.Name))

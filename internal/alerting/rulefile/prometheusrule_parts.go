@@ -17,7 +17,7 @@ type ruleGroup struct {
 }
 
 // WithWarnings returns o with a function that is told of objects that remain too large for kubectl apply.
-func WithWarnings(o Options, warn func(string)) Options {
+func (o Options) WithWarnings(warn func(string)) Options {
 	o.warn = warn
 	return o
 }

@@ -38,7 +38,7 @@ func withFindingSteps(text string, f check.Finding) string {
 // same advice as the diagnose command. If the checks produce no such finding, it returns a plain error.
 func (f *Facts) refusedFor(id check.ID, why string) error {
 	e := check.Evidence{Now: f.Now, Verdict: f.Verdict, Digests: f.Digests, Quotas: f.Quotas, Endpoints: f.Endpoints, Configured: f.Connection.Endpoints}
-	check.SetConnection(&e, f.Printed)
+	e.SetConnection(f.Printed)
 	situation := check.Situation{Evidence: e, Config: f.Connection}
 
 	findings := check.Advise(check.Assess(&e).Findings, situation)

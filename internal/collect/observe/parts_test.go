@@ -31,7 +31,7 @@ func TestSeparatelyRestoredMembersKeepTheirNames(t *testing.T) {
 
 			v := judge(t, newObserver(t, endpoints))
 			var leaders []string
-			for _, side := range cluster.SplitBrainSides(&v) {
+			for _, side := range v.SplitBrainSides() {
 				leaders = append(leaders, side.Leader)
 			}
 

@@ -9,9 +9,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// SetConnection tells the steps how their commands reach the cluster. It is not a field of Evidence, because that
-// would add its type to the public API.
-func SetConnection(e *Evidence, c config.Connection) { e.connection = c }
+// SetConnection tells the steps how their commands reach the cluster.
+func (e *Evidence) SetConnection(c config.Connection) { e.connection = c }
 
 // ctl returns a ctl command line for the cluster. The arguments in words must already be quoted.
 func (s *Situation) ctl(words string) string { return s.ctlPrefix() + " " + words }

@@ -11,7 +11,7 @@ import (
 
 // identify returns an inspection that knows which listed member m is, and has not looked for flaws.
 func identify(here *host.Host, m *host.Member, e *Evidence) *inspection {
-	in := &inspection{Member: m, identity: host.Identify(here, m, &e.Verdict), ownLabel: m.Name(), localHost: here, localCtl: e.connection.Local().Ctl(), now: e.Now}
+	in := &inspection{Member: m, identity: here.Identify(m, &e.Verdict), ownLabel: m.Name(), localHost: here, localCtl: e.connection.Local().Ctl(), now: e.Now}
 	switch {
 	case in.identity.Live != nil:
 		in.ownLabel = in.identity.Live.Label

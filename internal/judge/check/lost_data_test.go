@@ -103,7 +103,7 @@ func TestReplaceCommandUsesOtherEndpoints(t *testing.T) {
 	} {
 		s := newScene(t, all(damagedLog, c.given))
 		health, e := s.judged()
-		check.SetConnection(e, c.connection)
+		e.SetConnection(c.connection)
 		situation := check.Situation{Evidence: *e, Host: s.here}
 		situation.Config.Endpoints = []string{clientURL}
 		if c.answeredAt != "" {

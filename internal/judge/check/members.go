@@ -162,7 +162,7 @@ func (e *Evidence) whyUnknown(m *cluster.Member) string {
 
 // addressTakenOver reports whether another cluster answers at the address of a member.
 func (e *Evidence) addressTakenOver(m *cluster.Member) bool {
-	return slices.ContainsFunc(cluster.Responders(&e.Verdict), func(r cluster.Responder) bool { return r.InPlaceOf == m.ID })
+	return slices.ContainsFunc(e.Verdict.Responders(), func(r cluster.Responder) bool { return r.InPlaceOf == m.ID })
 }
 
 // hostIsUnreachable reports whether a member's host is completely unresponsive, on both its peer port and its

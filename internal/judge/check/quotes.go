@@ -43,7 +43,7 @@ func withFatalLines(concluded []Finding, l Logs) []Finding {
 func respondersByCluster(v *cluster.Verdict) (figures []string) {
 	for _, id := range v.ClusterIDs {
 		var endpoints []string
-		for _, r := range cluster.Responders(v) {
+		for _, r := range v.Responders() {
 			if r.Identity.Cluster == id {
 				endpoints = append(endpoints, withName(cluster.SafeEndpoint(r.Endpoint), r.Name))
 			}
@@ -66,7 +66,7 @@ func withName(text, name string) string {
 // leaderOfCluster returns a sentence that names the leader, or "" if none is confirmed. Only the
 // main cluster's members have labels, so it uses an endpoint or the ID.
 func leaderOfCluster(v *cluster.Verdict, id cluster.ID) (sentence string) {
-	for _, r := range cluster.Responders(v) {
+	for _, r := range v.Responders() {
 		switch {
 		case r.Identity.Cluster != id, r.Leader == 0:
 		case r.Identity.Member == r.Leader:

@@ -46,7 +46,7 @@ var requests = subject{name: Requests, detectors: []func(*detectorRun){eachMembe
 }}
 
 // SetRequestLatencies adds a member's recent client requests to the evidence.
-func SetRequestLatencies(e *Evidence, member cluster.ID, latencies []cluster.RequestLatency) {
+func (e *Evidence) SetRequestLatencies(member cluster.ID, latencies []cluster.RequestLatency) {
 	if e.requests == nil {
 		e.requests = map[cluster.ID][]cluster.RequestLatency{}
 	}

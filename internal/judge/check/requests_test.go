@@ -40,7 +40,7 @@ func TestSlowWritesDescribeWhatIsStillSlow(t *testing.T) {
 		"took between 1.0 s and 2.5 s": {requests(cluster.RequestWrite, 800, 1, 0)},
 	} {
 		e := &check.Evidence{Now: Now, Verdict: ThreeHealthy().Verdict}
-		check.SetRequestLatencies(e, 1, latencies)
+		e.SetRequestLatencies(1, latencies)
 
 		var got check.Finding
 		for _, f := range check.Assess(e).Findings {

@@ -65,7 +65,7 @@ func (e *Evidence) observedParts() (parts []splitPart) {
 		return []splitPart{whole}
 	}
 
-	for _, side := range cluster.SplitBrainSides(v) {
+	for _, side := range v.SplitBrainSides() {
 		part := splitPart{leader: side.Leader, revision: side.Members[0].Status.Revision}
 		for _, m := range side.Members {
 			label := m.Label

@@ -41,7 +41,7 @@ func TestSplitBrainWithUnlistedPeerRequiresProof(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newScene(t, all(running, answers(Healthy, c.others...)))
 			before, e := s.judged()
-			peers := host.UnlistedPeers(s.here, e.Verdict.List)
+			peers := s.here.UnlistedPeers(e.Verdict.List)
 			for i := range peers {
 				p := &peers[i]
 				p.Status = &cluster.Status{ClusterID: e.Verdict.MainCluster, MemberID: 1, Leader: 1}
@@ -72,7 +72,7 @@ func TestOtherClustersMemberYieldsNoUnlistedPeers(t *testing.T) {
 	s.Foreign = true
 
 	_, e := s.judged()
-	if peers := host.UnlistedPeers(s.here, e.Verdict.List); len(peers) > 0 {
+	if peers := s.here.UnlistedPeers(e.Verdict.List); len(peers) > 0 {
 		t.Errorf("%+v", peers)
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/alerting/rulefile"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
@@ -80,7 +79,7 @@ func renderAdjustedSite(t *testing.T) string {
 	etcdtest.OK(t, err)
 
 	for _, set := range []string{rules.Exporter, rules.Native} {
-		text, err := rules.Render(set, rulefile.WithCustomRules(rules.Options{}, c.CustomRules()))
+		text, err := rules.Render(set, rules.Options{}.WithCustomRules(c.CustomRules()))
 		etcdtest.OK(t, err)
 		write(t, filepath.Join(dir, rules.FileName(set)), string(text))
 	}

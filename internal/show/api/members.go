@@ -99,7 +99,7 @@ func memberOf(view *fleet.View, m *cluster.Member) member {
 	a.Revision = nullable(g, "revision", st.Revision, why)
 	a.DataDiffers = nullable(g, "data_differs", view.Mark.Differs(m.ID), "only known if this voting member and another one return their revisions")
 	a.Quota = nullableFinite(g, "quota_bytes", s.quota, "the member does not report a quota, and none is configured")
-	a.CertExpires = nullable(g, "cert_expires_at", certificateExpiry(view, fleet.ClientURLsOf(view, m)), "the member presented no certificate")
+	a.CertExpires = nullable(g, "cert_expires_at", certificateExpiry(view, view.ClientURLsOf(m)), "the member presented no certificate")
 	return a
 }
 

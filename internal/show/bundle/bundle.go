@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 
 	"github.com/etcd-monitor/etcd-monitor/dashboards"
-	"github.com/etcd-monitor/etcd-monitor/internal/alerting/routing"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/rules"
@@ -75,10 +74,10 @@ func (b Bundle) ruleFiles() ([]File, error) {
 }
 
 // HasChannels reports whether a notification channel is configured, so that the additions take all bundled alerts.
-func (b Bundle) HasChannels() bool { return config.HasChannels(b.Config.Alerts()) }
+func (b Bundle) HasChannels() bool { return b.Config.Alerts().HasChannels() }
 
 // HasCustomRoutes reports whether alerts.custom_routes_file has a route.
-func (b Bundle) HasCustomRoutes() bool { return len(config.CustomRoutesOf(b.Config.Alerts()).Used) > 0 }
+func (b Bundle) HasCustomRoutes() bool { return len(b.Config.Alerts().CustomRoutes().Used) > 0 }
 
 func (b Bundle) alertmanagerAdditions() ([]byte, error) {
 	templates := b.Path(AlertmanagerDir + "/templates/*.tmpl")
@@ -86,7 +85,7 @@ func (b Bundle) alertmanagerAdditions() ([]byte, error) {
 	case b.HasChannels():
 		return b.Delivery.Additions(templates)
 	case b.HasCustomRoutes():
-		return routing.CustomAdditions(b.Delivery, b.Config.Alerts(), templates, !b.Rules.NoHelpers)
+		return b.Delivery.CustomAdditions(b.Config.Alerts(), templates, !b.Rules.NoHelpers)
 	case b.Rules.NoHelpers:
 		return b.Delivery.Inhibitions()
 	}

@@ -38,7 +38,7 @@ func ClientsOf(v *fleet.View) []Clients {
 		m := &v.Verdict.Members[i]
 		usage, ok := v.Usage[m.ID]
 		at := slices.IndexFunc(v.Digests, func(d fleet.Digest) bool { return d.Member == m.Label && !d.At.IsZero() })
-		if !ok || at < 0 || cluster.IsShared(&v.Verdict, m.ID) {
+		if !ok || at < 0 || v.Verdict.IsShared(m.ID) {
 			continue
 		}
 		d := v.Digests[at].Digest

@@ -53,7 +53,7 @@ func memberOf(e *check.Evidence, m *cluster.Member, health cluster.HealthState) 
 	switch {
 	case m.Learner:
 		out.Role = "learner"
-	case cluster.IsConfirmedLeader(&e.Verdict, m):
+	case e.Verdict.IsConfirmedLeader(m):
 		out.Role = "leader"
 	case cluster.IsTrue(m.IsLeader):
 		out.Role = "voter" // The member claims to be the leader, but no linearizable read has confirmed it.
@@ -66,7 +66,7 @@ func memberOf(e *check.Evidence, m *cluster.Member, health cluster.HealthState) 
 		out.Quota = &q.Bytes
 	}
 
-	if cluster.IsShared(&e.Verdict, m.ID) {
+	if e.Verdict.IsShared(m.ID) {
 		return out
 	}
 

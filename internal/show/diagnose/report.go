@@ -106,7 +106,7 @@ type Data struct {
 // New creates the report.
 func New(in Input) Report {
 	v, e := &in.View, in.View.Evidence(in.Now)
-	check.SetConnection(e, in.Connection)
+	e.SetConnection(in.Connection)
 	etcdctl := in.Connection.With(in.Config)
 
 	r := Report{

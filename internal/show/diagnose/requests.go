@@ -30,11 +30,11 @@ func RequestLatenciesOf(v *fleet.View) []RequestLatency {
 	all := []RequestLatency{}
 	for i := range v.Verdict.Members {
 		m := &v.Verdict.Members[i]
-		if cluster.IsShared(&v.Verdict, m.ID) {
+		if v.Verdict.IsShared(m.ID) {
 			continue
 		}
 
-		for _, l := range fleet.RequestLatencies(v.Usage[m.ID]) {
+		for _, l := range v.Usage[m.ID].RequestLatencies() {
 			all = append(all, RequestLatency{
 				Member: m.Label, Op: l.Op, Source: l.Source, Period: round(l.Period.Seconds()), Count: l.Durations.Count, Slow: l.Slow(),
 				P50: l.Quantile(0.5).Ptr(), P95: l.Quantile(0.95).Ptr(), P99: l.Quantile(0.99).Ptr(),

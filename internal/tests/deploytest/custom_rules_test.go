@@ -12,7 +12,6 @@ import (
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/alerting/rulefile"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
@@ -104,7 +103,7 @@ func TestChartAndProgramKeepTextsOfCustomRules(t *testing.T) {
 	etcdtest.OK(t, err)
 	for set, quotas := range map[string]rules.Quotas{rules.Exporter: nil, rules.APIServer: {"": 8 << 30}} {
 		options := rules.Options{Links: rules.Links{Runbooks: site, Dashboards: site}, ConfigFile: "/other.yml", Quotas: quotas}
-		text, err := rules.Manifest{}.Render(set, rulefile.WithCustomRules(options, c.CustomRules()))
+		text, err := rules.Manifest{}.Render(set, options.WithCustomRules(c.CustomRules()))
 		etcdtest.OK(t, err)
 		groups = append(groups, groupsIn(t, documents(t, text))...)
 	}
@@ -130,8 +129,8 @@ func TestChartAndProgramReportOversizedCustomRules(t *testing.T) {
 	etcdtest.OK(t, os.WriteFile(values, []byte("config: {prometheus: {custom_rules: "+entries+"}}"), 0o600))
 
 	var warning error
-	options := rulefile.WithWarnings(rules.Options{}, func(text string) { warning = fmt.Errorf("warning: %s", text) })
-	_, err = rules.Manifest{}.Render(rules.Exporter, rulefile.WithCustomRules(options, c.CustomRules()))
+	options := rules.Options{}.WithWarnings(func(text string) { warning = fmt.Errorf("warning: %s", text) })
+	_, err = rules.Manifest{}.Render(rules.Exporter, options.WithCustomRules(c.CustomRules()))
 	etcdtest.OK(t, err)
 	_, ofChart := templated(t, "", "preset=kubeadm", "prometheusOperator.enabled=true", "--values="+values)
 	for _, err := range []error{warning, ofChart} {

@@ -13,7 +13,6 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/etcd-monitor/etcd-monitor/dashboards"
-	"github.com/etcd-monitor/etcd-monitor/internal/alerting/rulefile"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
@@ -95,7 +94,7 @@ func sameRules(t *testing.T, made []object, c *config.File) {
 	var printed []object
 	for _, name := range rules.Names {
 		options := rules.Options{Site: c.Prometheus(), StatusPage: c.ExternalURL().String(), NoHelpers: !c.HelperAlerts()}
-		options = rulefile.WithCustomRules(options, c.CustomRules())
+		options = options.WithCustomRules(c.CustomRules())
 		if name == rules.APIServer {
 			options.Quotas = rules.Quotas{"": 8 << 30}
 		}

@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/alerting/rulefile"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
@@ -123,7 +122,7 @@ func loadCustomRules(t *testing.T, entries ...string) []config.CustomRule {
 func renderCustomRules(t *testing.T, changes []config.CustomRule) (files []string) {
 	t.Helper()
 	for _, set := range []string{rules.Exporter, rules.Native} {
-		text, err := rules.Render(set, rulefile.WithCustomRules(rules.Options{}, changes))
+		text, err := rules.Render(set, rules.Options{}.WithCustomRules(changes))
 		etcdtest.OK(t, err)
 		file := filepath.Join(t.TempDir(), rules.FileName(set))
 		etcdtest.OK(t, os.WriteFile(file, text, 0o600))

@@ -30,7 +30,7 @@ func TestVolumeAlertsTakeTheirIdentityFromTheConfiguration(t *testing.T) {
 		Site:  promql.Site{ClusterLabel: "etcd", Keep: []string{"team", "zone"}},
 		Links: rules.Links{Runbooks: "https://wiki.example/"}, ConfigFile: "/other.yml",
 	}
-	o = rulefile.WithDataVolumes(o, []config.DataVolume{
+	o = o.WithDataVolumes([]config.DataVolume{
 		{Cluster: oddText, Labels: map[string]string{"team": oddText, "unkept": "x"}, Matchers: `cluster="k8s",` + mount},
 		{Cluster: "shares", Matchers: `job="one"`},
 	})
@@ -79,7 +79,7 @@ func withFleet(clusters int) rules.Options {
 			Matchers: fmt.Sprintf(`job="node",instance=~"%s-etcd-.*",mountpoint="/var/lib/etcd"`, name),
 		}
 	}
-	return rulefile.WithDataVolumes(rules.Options{Site: promql.Site{Keep: []string{"team"}}}, volumes)
+	return rules.Options{Site: promql.Site{Keep: []string{"team"}}}.WithDataVolumes(volumes)
 }
 
 func TestVolumeRulesOfAFleetLoad(t *testing.T) {
@@ -98,7 +98,7 @@ func TestVolumeRulesAreOnlyAddedToTheExportersRules(t *testing.T) {
 	o := withFleet(200)
 	for form, render := range map[string]func(string, rules.Options) ([]byte, error){"file": rules.Render, "object": rules.Manifest{}.Render} {
 		for set, want := range map[string]int{rules.Exporter: 1, rules.Native: 0} {
-			before, err := render(set, rulefile.WithDataVolumes(o, nil))
+			before, err := render(set, o.WithDataVolumes(nil))
 			etcdtest.OK(t, err)
 			after, err := render(set, o)
 			etcdtest.OK(t, err)

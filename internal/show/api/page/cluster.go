@@ -206,7 +206,7 @@ func quorumFact(view *fleet.View) fact {
 
 func leaderFact(view *fleet.View, events []store.Event, now time.Time) fact {
 	v := &view.Verdict
-	leaders := lists.Map(cluster.SplitBrainSides(v), func(half cluster.SplitBrainSide) string { return half.Leader })
+	leaders := lists.Map(v.SplitBrainSides(), func(half cluster.SplitBrainSide) string { return half.Leader })
 	if len(leaders) > 1 {
 		return fact{Name: "Leaders", Value: display.List(leaders), Note: "split brain", State: cluster.Unhealthy}
 	}
@@ -371,7 +371,7 @@ func roleOf(m *cluster.Member, v *cluster.Verdict) string {
 		return "never started"
 	case m.Learner:
 		return "learner"
-	case cluster.IsConfirmedLeader(v, m):
+	case v.IsConfirmedLeader(m):
 		return "leader"
 	case !m.Listed && len(v.List) > 0:
 		return "no longer a member"

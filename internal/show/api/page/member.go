@@ -224,7 +224,7 @@ func clientGroup(d cluster.Digest, versions []fleet.Rate) factGroup {
 // certificateGroup lists the certificates that the member's endpoints present.
 func certificateGroup(view *fleet.View, m *cluster.Member, now time.Time) factGroup {
 	g := factGroup{Name: "Certificates"}
-	urls := append(fleet.ClientURLsOf(view, m), cluster.FindMember(view.Verdict.List, m.ID).PeerURLs...)
+	urls := append(view.ClientURLsOf(m), cluster.FindMember(view.Verdict.List, m.ID).PeerURLs...)
 	for i := range view.Digests {
 		if view.Digests[i].Member == m.Label {
 			urls = append(urls, view.Digests[i].Endpoint)

@@ -56,7 +56,7 @@ func topologyOf(view *fleet.View) topology {
 		x, y := nodePosition(i, len(members))
 		n := node{
 			X: x, Y: y, Name: m.Label, Short: shortenName(m.Label), State: view.Health.Members[m.Label],
-			Leader: cluster.IsConfirmedLeader(v, m), Down: cluster.IsFalse(m.Up) || !m.Started,
+			Leader: v.IsConfirmedLeader(m), Down: cluster.IsFalse(m.Up) || !m.Started,
 		}
 		n.Note = nodeCaption(m, n.Leader)
 		n.NameY = nameY(y, n.Note != "")
@@ -64,7 +64,7 @@ func topologyOf(view *fleet.View) topology {
 	}
 
 	for i := range members {
-		name := cluster.LeaderOf(v, members[i].Label)
+		name := v.LeaderOf(members[i].Label)
 		leader := slices.IndexFunc(members, func(m cluster.Member) bool { return m.Label == name })
 		if leader < 0 {
 			for j := range i { // without a leader, show which members cannot reach each other
@@ -158,7 +158,7 @@ func lacksLeader(m *cluster.Member) bool {
 
 // roundTrip returns the mean of the recent round trips from one member to another, or "" if there were none.
 func roundTrip(view *fleet.View, from, to *cluster.Member) string {
-	return cluster.Map(fleet.RoundTrip(view.Usage[from.ID], to.ID), display.Seconds).Or("")
+	return cluster.Map(view.Usage[from.ID].RoundTrip(to.ID), display.Seconds).Or("")
 }
 
 func describeNodes(nodes []node) string {
