@@ -18,18 +18,6 @@ groups:
             label_replace(etcd_monitor_benchmark_last_run_timestamp_seconds, "benchmark", "$1", "type", "(.*)")
           )
 
-      # No alert reads these two summaries of all jobs.
-      - record: etcd_monitor:benchmark_age_limit_seconds
-        expr: >-
-          2 * (max by (cluster, benchmark) (
-            label_replace(etcd_monitor_benchmark_expected_interval_seconds, "benchmark", "$1", "type", "(.*)")
-          ) > 0)
-      - record: etcd_monitor:benchmark_age_seconds
-        expr: >-
-          time() - max by (cluster, benchmark) (
-            label_replace(etcd_monitor_benchmark_last_run_timestamp_seconds, "benchmark", "$1", "type", "(.*)")
-          )
-
       # A failed run does not resolve this alert, because it leaves the missed objective in
       # the Pushgateway and renews its timestamp.
       - record: etcd_monitor:benchmark_job_slo_missed

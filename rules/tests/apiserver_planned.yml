@@ -16,23 +16,6 @@ tests:
     promql_expr_test:
       - {eval_time: 15m, expr: 'count_over_time(ALERTS[1h])', exp_samples: []}
 
-  - name: the series that version 1.0.0 recorded, with the job as the cluster, fire nothing
-    interval: 1m
-    input_series:
-      - {series: 'etcd_apiserver:configured_quota_bytes{name="apiserver"}', values: '1000x40'}
-      - {series: 'apiserver_request_total{instance="1",job="apiserver",resource="namespaces"}', values: '_x5 0+9x40'}
-      - {series: 'apiserver_storage_size_bytes{instance="1",job="apiserver",storage_cluster_id="etcd-0"}', values: '_x5 100x40'}
-      - {series: 'apiserver_storage_objects{instance="1",job="apiserver",resource="pods"}', values: '_x5 9x40'}
-      - {series: 'etcd_request_duration_seconds_bucket{instance="1",job="apiserver",operation="get",le="0.1"}', values: '_x5 0+9x40'}
-      - {series: 'etcd_request_duration_seconds_bucket{instance="1",job="apiserver",operation="get",le="+Inf"}', values: '_x5 0+9x40'}
-      - {series: 'etcd_apiserver:scraped{cluster="apiserver"}', values: '1x4'}
-      - {series: 'etcd_apiserver:db_size_bytes{cluster="apiserver",storage="etcd-0"}', values: '100x4'}
-      - {series: 'etcd_apiserver:objects{cluster="apiserver",resource="pods"}', values: '9x4'}
-      - {series: 'etcd_apiserver:request_duration_seconds:p99{cluster="apiserver",operation="get"}', values: '0.1x4'}
-      - {series: 'etcd_apiserver:configured_quota_bytes{cluster="apiserver"}', values: '1000x4'}
-    promql_expr_test:
-      - {eval_time: 40m, expr: 'count_over_time(ALERTS[1h])', exp_samples: []}
-
   - name: a database that was cleaned up is not filling up
     interval: 1m
     input_series:

@@ -27,15 +27,6 @@ tests:
       - {series: 'etcd_monitor_benchmark_last_run_success{cluster="prod",type="two",instance="b:8080",job="etcd-monitor"}', values: '0x12'}
     promql_expr_test:
       - eval_time: 3m
-        expr: etcd_monitor:benchmark_age_limit_seconds
-        exp_samples:
-          - {value: 180, labels: 'etcd_monitor:benchmark_age_limit_seconds{cluster="prod",benchmark="put"}'}
-          - {value: 2, labels: 'etcd_monitor:benchmark_age_limit_seconds{cluster="prod",benchmark="often"}'}
-      - eval_time: 3m
-        expr: etcd_monitor:benchmark_age_seconds{benchmark="put"}
-        exp_samples:
-          - {value: 120, labels: 'etcd_monitor:benchmark_age_seconds{cluster="prod",benchmark="put"}'}
-      - eval_time: 3m
         expr: count by (benchmark) (ALERTS{alertname="EtcdBenchmarkSLOViolated"})
         exp_samples:
           - {value: 1, labels: '{benchmark="get"}'}

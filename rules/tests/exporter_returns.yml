@@ -22,13 +22,13 @@ tests:
       - {eval_time: 32m, expr: 'ALERTS{alertname="EtcdWarningReturned",alertstate="firing"}', exp_samples: []}
       - {eval_time: 46m, expr: 'ALERTS{alertname="EtcdWarningReturned",alertstate="firing"}', exp_samples: []}
 
-  - name: a member fails again after a lost quorum, during which older inhibition rules mute its warning
+  - name: a member fails again after a lost quorum, which does not mute its warning
     interval: 1m
     input_series:
       - {series: 'ALERTS{alertname="EtcdMemberDown",alertstate="firing",cluster="lab",kind="member_down",type="cluster_health",endpoint="m1:2379",origin="exporter",severity="warning"}', values: '1x5 stale _x9 1x5'}
       - {series: 'ALERTS{alertname="EtcdQuorumLost",alertstate="firing",cluster="lab",kind="quorum_lost",origin="exporter",severity="critical"}', values: '_x2 1x3 stale'}
     promql_expr_test:
-      - {eval_time: 18m, expr: 'count by (name, endpoint) (ALERTS{alertname="EtcdWarningReturned",alertstate="firing"})', exp_samples: [{value: 1, labels: '{name="EtcdMemberDown",endpoint="m1:2379"}'}]}
+      - {eval_time: 18m, expr: 'count by (name, endpoint) (ALERTS{alertname="EtcdWarningReturned",alertstate="firing"})', exp_samples: []}
 
   - name: the alert keeps the labels that name a warning's subject
     interval: 1m

@@ -72,7 +72,7 @@ func (s scope) probeQuantile(q, op, window string) string {
 
 	timeouts := "label_replace(" + rate("errors_total", `reason="timeout"`) + `, "le", "+Inf", "", "")`
 	classic := aggregate("sum", perMember+", le", rate("duration_seconds_bucket")+" or "+timeouts)
-	native := aggregate("sum", perMember, rate("wait_seconds")+" or "+rate("duration_seconds"))
+	native := aggregate("sum", perMember, rate("wait_seconds"))
 	return fmt.Sprintf("histogram_quantile(%s, %s) >= 0\nor\nhistogram_quantile(%s, %s)", q, classic, q, native)
 }
 

@@ -58,18 +58,10 @@ func (q Quotas) Apply(text []byte) ([]byte, error) {
 	for _, cluster := range slices.Sorted(maps.Keys(q)) {
 		expr := fmt.Sprintf("vector(%d)", q[cluster])
 		if cluster != "" {
-			expr = labelQuota(expr, cluster)
+			// A label called cluster would override an external label of Prometheus.
+			expr = fmt.Sprintf(`label_replace(%s, "name", %s, "", "")`, expr, quoteReplacement(cluster))
 		}
 		series = append(series, expr)
 	}
 	return bytes.Replace(text, []byte(" "+quotaPlaceholder+"\n"), []byte(" "+strings.Join(series, " or ")+"\n"), 1), nil
-}
-
-// labelQuota wraps a quota expression so that its `name` label holds the cluster's name. Released versions
-// put the name in the `cluster` label, so that label is set too, but only if the scraped API servers have it.
-// If they do not, setting it would override a Prometheus external label called `cluster`.
-func labelQuota(quota, cluster string) string {
-	named := fmt.Sprintf(`label_replace(%s, "name", %s, "", "")`, quota, quoteReplacement(cluster))
-	labelled := fmt.Sprintf(`label_replace(%s, "cluster", "$1", "name", "(.+)")`, named)
-	return fmt.Sprintf("(%s and on (cluster) etcd_apiserver:scraped or on (name) %s)", labelled, named)
 }

@@ -39,7 +39,7 @@ tests:
       - expr: sum by (cluster, name) (etcd_apiserver:configured_quota_bytes)
         eval_time: 1m
         exp_samples:
-          - {value: 8589934592, labels: '{cluster="prod",name="prod"}'}
+          - {value: 8589934592, labels: '{name="prod"}'}
           - {value: 2147483648, labels: '{}'}
           - {value: 1048576, labels: '{name=%[1]q}'}
       - expr: sum by (cluster, job) (etcd_apiserver:quota_bytes)

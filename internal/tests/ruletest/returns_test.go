@@ -45,10 +45,7 @@ func TestMutedRecordsMatchInhibitionRules(t *testing.T) {
 		const indent = "            "
 		var clauses []string
 		for _, r := range conf.Rules {
-			// Sites may still have the inhibition rules of version 1.4.0, which lack this exemption.
-			matchers := slices.DeleteFunc(slices.Clone(r.Target), func(m string) bool { return m == `alertname != "EtcdMemberDown"` })
-
-			target, applies := selectorFor(t, matchers, map[string]string{"origin": origin, "severity": "warning"})
+			target, applies := selectorFor(t, r.Target, map[string]string{"origin": origin, "severity": "warning"})
 			source, _ := selectorFor(t, slices.Concat(r.Source, []string{`alertstate="firing"`}), nil)
 			if applies {
 				clauses = append(clauses, fmt.Sprintf("%s:warning_firing%s\n%s  and on (%s) ALERTS%s\n",

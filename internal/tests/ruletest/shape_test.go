@@ -360,8 +360,7 @@ func TestExporterRulesUseOnlyExistingMetrics(t *testing.T) {
 		known[m[1]] = true
 	}
 	all := rulesOf(t, exporterRules)
-	// These two were released, and remain for people's own queries.
-	used := map[string]bool{"etcd_monitor:benchmark_age_seconds": true, "etcd_monitor:benchmark_age_limit_seconds": true}
+	used := map[string]bool{}
 	for _, r := range all {
 		if r.Record != "" {
 			known[r.Record] = true

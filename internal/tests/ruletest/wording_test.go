@@ -50,16 +50,7 @@ func TestNotificationWordingIsSameOnEveryChannel(t *testing.T) {
 				"Long":    {"[CRITICAL] Long in prod-long", "-7 (payments): Member m0", "is down."},
 				"Wide":    {"[CRITICAL] Wide (payments): Member m0", "cluster prod倉", "-7 is down."},
 				"Foreign": {"[CRITICAL] Foreign"},
-			}, "slack", "pagerduty")
-
-			// Mail filters that were written for 1.1.0 and 1.2.0 expect the cluster after the alert's name.
-			expectMessages(t, sinks, map[string][]string{
-				"One":     {"[CRITICAL] One in prod (payments): Member m0 of etcd cluster prod is down."},
-				"Two":     {"[CRITICAL] Two in prod (payments): Member m", "is down. (2 alerts)"},
-				"Long":    {"[CRITICAL] Long in prod-long", "-7 (payments): Member m0", "is down."},
-				"Wide":    {"[CRITICAL] Wide in prod倉", "is down."},
-				"Foreign": {"[CRITICAL] Foreign"},
-			}, "email")
+			}, "slack", "pagerduty", "email")
 
 			for i := range alerts {
 				alerts[i].EndsAt = new(time.Now())
@@ -69,12 +60,7 @@ func TestNotificationWordingIsSameOnEveryChannel(t *testing.T) {
 				"One":     {"[RESOLVED] One (payments): Member m0 of etcd cluster prod was down."},
 				"Long":    {"[RESOLVED] Long in prod-long", "was down."},
 				"Foreign": {"[RESOLVED] Foreign"},
-			}, "slack", "pagerduty")
-			expectMessages(t, sinks, map[string][]string{
-				"One":     {"[RESOLVED] One in prod (payments): Member m0 of etcd cluster prod was down."},
-				"Long":    {"[RESOLVED] Long in prod-long", "was down."},
-				"Foreign": {"[RESOLVED] Foreign"},
-			}, "email")
+			}, "slack", "pagerduty", "email")
 
 			for _, n := range sinks.Find(func(n alerttest.Notification) bool { return n.Title != "" }) {
 				checkBody(t, n)
