@@ -57,8 +57,7 @@ var additionalGroups = []string{
 const maxAppliedSize = 262_000
 
 // maxUndividedSize is the size above which the exporter's rules become two objects. It leaves room for the user's
-// changes. Raise it as the rules grow, because rules that fitted in one object in an earlier release must continue
-// to fit.
+// changes.
 const maxUndividedSize = 248_400
 
 // Render returns a rule file as a PrometheusRule object, or as several if one would be too large for kubectl apply.

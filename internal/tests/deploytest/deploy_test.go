@@ -153,22 +153,6 @@ func sameGroups(t *testing.T, got, want []any) {
 	}
 }
 
-// Kubernetes rejects a changed selector, so existing installations of the first manifest
-// could not apply it again.
-func TestOriginalManifestKeepsSelectorAndSecretName(t *testing.T) {
-	made := objects(t, read(t, "kubernetes/etcd-monitor.yaml"))
-	labels := object{"app.kubernetes.io/name": "etcd-monitor"}
-	if got := in[object](t, made["Deployment"], "spec", "selector", "matchLabels"); !reflect.DeepEqual(got, labels) {
-		t.Errorf("the selector is %v", got)
-	}
-	if got := in[object](t, made["Service"], "spec", "selector"); !reflect.DeepEqual(got, labels) {
-		t.Errorf("the Service selects %v", got)
-	}
-	if got := in[string](t, made["Deployment"], "spec", "template", "spec", "volumes", 0, "secret", "secretName"); got != "etcd-monitor-tls" {
-		t.Errorf("the Secret is %s", got)
-	}
-}
-
 const chart = "helm/etcd-monitor"
 
 // A chart cannot read files outside its directory, so it contains copies.

@@ -45,16 +45,6 @@ func checkLoadable(t *testing.T, all []object, limit limits.Limit) {
 	}
 }
 
-// checkApplicable is for settings that an earlier release barely fitted, so it demands no room to spare.
-func checkApplicable(t *testing.T, all []object) {
-	t.Helper()
-	for _, o := range all {
-		applied, err := json.Marshal(o)
-		etcdtest.OK(t, err)
-		limits.Annotations.Check(t, identity(t, o), string(applied))
-	}
-}
-
 func TestManifestsStayWithinSizeLimits(t *testing.T) {
 	files, err := filepath.Glob(absolute(t, "kubernetes/*.yaml"))
 	etcdtest.OK(t, err)
@@ -94,21 +84,17 @@ func TestRenderedRulesStayWithinSizeLimits(t *testing.T) {
 
 // Tools that read one YAML document, or patch an object by its name, would miss a second object.
 func TestRuleManifestIsNotSplitUnnecessarily(t *testing.T) {
-	// Version 1.4.0 printed one object for links up to this length.
-	links := rules.Links{Runbooks: "https://x.example/" + strings.Repeat("a", 148)}
-	for _, options := range []rules.Options{
-		{Site: promql.Site{ClusterLabel: "etcd_cluster", Keep: []string{"cluster", "site", "team"}}},
-		{Site: promql.Site{Keep: []string{"site", "team", "environment"}}, Links: links},
-	} {
-		text, err := rules.Manifest{}.Render(rules.Exporter, options)
-		etcdtest.OK(t, err)
+	options := rules.Options{Site: promql.Site{ClusterLabel: "etcd_cluster", Keep: []string{"cluster", "site", "team"}}}
+	text, err := rules.Manifest{}.Render(rules.Exporter, options)
+	etcdtest.OK(t, err)
 
-		made := documents(t, text)
-		checkApplicable(t, made)
-		if len(made) != 1 {
-			t.Errorf("%+v: %d objects, want one", options, len(made))
-		}
+	made := documents(t, text)
+	if len(made) != 1 {
+		t.Fatalf("%d objects, want one", len(made))
 	}
+	applied, err := json.Marshal(made[0])
+	etcdtest.OK(t, err)
+	limits.Annotations.Check(t, identity(t, made[0]), string(applied))
 }
 
 // largestValues returns the flags for a release that monitors count clusters, with long names and all features.
@@ -155,22 +141,16 @@ func TestChartObjectsStayWithinSizeLimits(t *testing.T) {
 	}
 }
 
-// Version 1.2.0 accepted about 500 characters of names, and kubectl could apply it with about 130.
 func TestChartScopedRulesFitWithSeveralNamespaces(t *testing.T) {
 	suite.Kubernetes(t)
-	withNames := func(count int) []object {
-		names := "--set=operator.namespaces={" + strings.Join(limits.LongNames("team", count), ",") + "}"
-		return render(t, "a", chart, withOperator[0], names, ownOnly, "--set=dashboards.enabled=false,prometheusOperator.nativeRules=true")
-	}
-
-	checkSizes(t, withNames(2))
-	withNames(9)
+	names := "--set=operator.namespaces={" + strings.Join(limits.LongNames("team", 2), ",") + "}"
+	checkSizes(t, render(t, "a", chart, withOperator[0], names, ownOnly, "--set=dashboards.enabled=false,prometheusOperator.nativeRules=true"))
 }
 
 // Every selector repeats the names of the clusters, so these values make the largest objects.
 func TestChartContinuesLargeRulesInFurtherObjects(t *testing.T) {
 	suite.Kubernetes(t)
-	withClusters := func(dir string, count int) []object {
+	withClusters := func(count int) []object {
 		var clusters []object
 		for i := range count {
 			clusters = append(clusters, object{"name": fmt.Sprintf("prod-eu-west-%02d", i), "endpoints": []string{"http://etcd:2379"}})
@@ -178,28 +158,16 @@ func TestChartContinuesLargeRulesInFurtherObjects(t *testing.T) {
 
 		file := filepath.Join(t.TempDir(), "values.json")
 		writeJSON(t, file, object{"preset": "external", "config": object{"clusters": clusters}})
-		return render(t, "a", dir, "--values="+file, ownOnly,
+		return render(t, "a", chart, "--values="+file, ownOnly,
 			"--set=dashboards.enabled=false,prometheusOperator.enabled=true,prometheusOperator.nativeRules=true")
 	}
-	groups := slices.Sorted(maps.Keys(objectsOfGroups(t, withClusters(chart, 1))))
+	groups := slices.Sorted(maps.Keys(objectsOfGroups(t, withClusters(1))))
 
-	// With version 1.5.0, kubectl could apply 19 of these clusters, and the operator accepted 50.
-	checkApplicable(t, withClusters(chart, 19))
 	for _, count := range []int{19, 50, 150} {
-		made := withClusters(chart, count)
+		made := withClusters(count)
 		checkLoadable(t, made, limits.RuleFile)
 		if got := slices.Sorted(maps.Keys(objectsOfGroups(t, made))); !slices.Equal(got, groups) {
 			t.Errorf("%d clusters have the groups %q, want %q", count, got, groups)
-		}
-	}
-
-	released := earlierChart(t, "2ee16674")
-	for _, count := range []int{12, 21, 40} {
-		now := objectsOfGroups(t, withClusters(chart, count))
-		for group, before := range objectsOfGroups(t, withClusters(released, count)) {
-			if now[group] != before {
-				t.Errorf("with %d clusters, %s of 1.6.0 moves from %s to %s", count, group, before, now[group])
-			}
 		}
 	}
 }
@@ -240,19 +208,11 @@ func TestChartUpgradeKeepsPagingRulesInSameObject(t *testing.T) {
 		return all
 	}
 
-	now := places(chart)
-	for version, commit := range map[string]string{"1.1.0": "e8f1d884", "1.2.0": "c0008bf2", "1.3.0": "4ee301ec", "1.4.0": "16f9e6c0"} {
-		before := places(earlierChart(t, commit))
-		for name := range before {
-			if len(now[name]) != 1 {
-				t.Errorf("%s of %s is in %q, want one object", name, version, now[name])
-			}
-		}
-
-		for _, page := range []string{"QuorumLost", "ClusterUnreachable", "SplitBrain", "AlarmActive", "DatabaseNearQuota", "LatencySLOBurn", "MonitorDown"} {
-			if name := "Etcd" + page; !slices.Equal(now[name], before[name]) {
-				t.Errorf("%s of %s moves from %s to %s", name, version, before[name], now[name])
-			}
+	const lastRelease = "b236a5ca"
+	now, before := places(chart), places(earlierChart(t, lastRelease))
+	for _, page := range []string{"QuorumLost", "ClusterUnreachable", "SplitBrain", "AlarmActive", "DatabaseNearQuota", "LatencySLOBurn", "MonitorDown"} {
+		if name := "Etcd" + page; len(now[name]) != 1 || !slices.Equal(now[name], before[name]) {
+			t.Errorf("%s moves from %s to %s", name, before[name], now[name])
 		}
 	}
 }

@@ -37,10 +37,10 @@
 {{- end }}
 {{- end }}
 
-{{/* A Service name must begin with a letter and contain no dots. Newer Kubernetes versions allow a leading digit. */}}
+{{/* A Service name must begin with a letter and contain no dots. */}}
 {{- define "etcd-monitor.name.service" -}}
 {{- $name := include "etcd-monitor.name" . }}
-{{- if or (regexMatch "^[a-z][^.]*$" $name) (include "etcd-monitor.owns" (list . "v1" "Service" $name)) }}{{ $name }}
+{{- if regexMatch "^[a-z][^.]*$" $name }}{{ $name }}
 {{- else }}
 {{- $valid := regexReplaceAll "^([0-9])" (replace "." "-" $name) "etcd-${1}" }}
 {{- include "etcd-monitor.fit" (list 63 (print $valid "-" (sha256sum $name | trunc 8))) }}
@@ -52,7 +52,7 @@
 {{- $name := include "etcd-monitor.name" . }}
 {{- $cut := print (trunc 45 $name | trimSuffix "-") "-backup" }}
 {{- $whole := and (eq $name (include "etcd-monitor.name.plain" .)) (le (len .Release.Name) 45) }}
-{{- if or $whole (le (len $name) 45) (include "etcd-monitor.owns" (list . "batch/v1" "CronJob" $cut)) }}{{ $cut }}
+{{- if or $whole (le (len $name) 45) }}{{ $cut }}
 {{- else }}{{ include "etcd-monitor.fit" (list 45 $name) }}-backup
 {{- end }}
 {{- end }}

@@ -7,12 +7,6 @@
 {{- if and (eq (get $marks "meta.helm.sh/release-name") $release.Name) (eq (get $marks "meta.helm.sh/release-namespace") $release.Namespace) }}yes{{ end }}
 {{- end }}
 
-{{/* "yes" if this release already has an object. Takes the root, API version, kind and name. */}}
-{{- define "etcd-monitor.owns" -}}
-{{- $root := index . 0 }}
-{{- include "etcd-monitor.ours" (list $root (lookup (index . 1) (index . 2) $root.Release.Namespace (index . 3))) }}
-{{- end }}
-
 {{/*
 Claims a key that must be unique in a release. If another alias claimed it first, returns that alias. Takes the root
 and the key. Claims are stored in .Release, the only map that all charts in a release share.
