@@ -92,7 +92,7 @@ demo: build ## run the whole system on this machine, with a menu of faults
 # Each test declares its tier: see internal/testsupport/suite. CPU-heavy work must not run at the
 # same time as a real cluster, so the tiers run one after another, even with make -j.
 .NOTPARALLEL:
-.PHONY: test check test-race test-rules test-integration test-rest test-all
+.PHONY: test check test-race test-rules test-integration test-all
 # Less frequent garbage collection cuts compile and link time by a fifth.
 test check test-race test-rules test-promtool lint: export GOGC ?= 400
 
@@ -137,9 +137,7 @@ test-integration: tools test-programs ## test against real etcd 3.4 to 3.7, Prom
 		$(call tier,alone) -other-tier integration -apart $(PACKAGES) -- -vet off $$race || rc=$$?; \
 		exit $$rc
 
-test-rest: test-race test-rules test-integration ## run test-race, test-rules and test-integration
-
-test-all: test test-rest ## run test and test-rest
+test-all: test test-race test-rules test-integration ## run test, test-race, test-rules and test-integration
 
 .PHONY: test-programs
 test-programs:
@@ -218,7 +216,7 @@ lint: ## run the pinned golangci-lint (its first build takes minutes)
 fmt: ## format the Go code
 	$(LINT) fmt ./...
 
-.PHONY: generate scenes pictures dashboard-pictures page-pictures golden record-release docs
+.PHONY: generate scenes pictures dashboard-pictures page-pictures golden record-release
 
 # Runs the tests that call internal/testsupport/golden, with -update.
 UPDATE = $(COMPILE) run ./tools/testrun -update -timeout $(TIMEOUT)
@@ -255,8 +253,6 @@ page-pictures: tools ## take status page screenshots from real data (a quarter o
 # This runs one package at a time, because recording etcd's metrics starts four busy clusters.
 golden: generate ## generate, then update the files that need real etcd, npm or pinned programs
 	$(UPDATE) -run '$(value RUN)' $(PACKAGES) -- -vet off
-
-docs: generate ## regenerate docs/ from the code (same as generate)
 
 .PHONY: check-generated
 check-generated: golden ## fail if a generated file in the last commit is outdated

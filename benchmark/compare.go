@@ -113,7 +113,7 @@ func (c Comparison) Inconclusive() bool {
 	return undecided && !c.Regressed()
 }
 
-// correctedThroughput allows for reports up to version 1.5.0, in which a paced run could exceed its own rate.
+// correctedThroughput allows for stored reports in which a paced run exceeds its own rate.
 func (r Report) correctedThroughput() float64 {
 	if s := r.Schedule; s != nil && s.Achieved > s.Offered {
 		return r.Throughput * s.Offered / s.Achieved

@@ -148,7 +148,6 @@ func TestComparePrintsVerdictAndDifferences(t *testing.T) {
 	}
 }
 
-// A pipeline that rejected a steady loss with 1.2.0 must still reject it.
 func TestCompareDetectsSteadyThroughputLoss(t *testing.T) {
 	for name, test := range map[string]struct {
 		loss, allowed         float64
@@ -178,7 +177,7 @@ func TestCompareDetectsSteadyThroughputLoss(t *testing.T) {
 	}
 }
 
-// Programs written for 1.2.0 index the figures and encode them as JSON, which has no NaN.
+// Programs index the figures and encode them as JSON, which has no NaN.
 func TestComparisonFiguresKeepOrderAndAvoidNaN(t *testing.T) {
 	c, _ := mustCompare(t, steadyReport(), steadyReport())
 

@@ -90,7 +90,7 @@ func TestCompareRejectsDoubledLatencyOfEveryWorkload(t *testing.T) {
 	}
 }
 
-// Up to version 1.5.0, the time slices of a watch run were those of its writes.
+// In a stored report, the time slices of a watch run may be those of its writes.
 func TestCompareJudgesEventsOfOlderWatchReports(t *testing.T) {
 	run := fakeRun{kind: Watch, duration: 12 * time.Second, rate: 15}
 	fast, slow := run.record(t, 200*time.Millisecond), run.record(t, 400*time.Millisecond)

@@ -30,10 +30,10 @@ type Report struct {
 	Duration float64   `json:"duration_seconds"` // excludes preparation, warm-up and cleanup
 	Settings Settings  `json:"settings"`
 	// Preparation describes the keys written before the measurement. It is zero if the workload needs no
-	// existing keys, or if the report was written by version 1.3.0 or earlier.
+	// existing keys. A stored report may lack it too.
 	Preparation Preparation `json:"preparation,omitzero"`
 
-	Outcome Outcome `json:"outcome,omitempty"` // empty in reports of version 1.2.0 and earlier
+	Outcome Outcome `json:"outcome,omitempty"` // a stored report may lack it
 	Reason  string  `json:"reason,omitempty"`  // why the run did not pass
 
 	Interrupted bool   `json:"interrupted"`
@@ -271,8 +271,8 @@ type Deliveries struct {
 	// had already been discarded.
 	Overtaken int64 `json:"overtaken"`
 	Missing   int64 `json:"missing"` // events that never arrived
-	// InSeries is true if the latencies in Report.Series and Report.Tenths are those of the events. Up to
-	// version 1.5.0, they were those of the writes.
+	// InSeries is true if the latencies in Report.Series and Report.Tenths are those of the events. In a
+	// stored report without it, they are those of the writes.
 	InSeries bool `json:"in_series,omitempty"`
 }
 
@@ -310,8 +310,8 @@ type ClientReport struct {
 	// HostBusy is the fraction of this host's CPU in use, by any process.
 	HostBusy *float64 `json:"host_busy_ratio"`
 	SameHost bool     `json:"same_host"`
-	// Login is true if the client authenticated with a password or a token. It is nil in reports written
-	// by version 1.2.0 or earlier.
+	// Login is true if the client authenticated with a password or a token. It is nil if a stored report
+	// does not say.
 	Login *bool `json:"login,omitempty"`
 }
 

@@ -61,7 +61,7 @@ func TestProbeMetricsAreRecordedAndDeleted(t *testing.T) {
 	want["wait prod m1 read_linearizable"] = 1
 	compare("observed again")
 
-	// Released rules add the errors to the count of the durations, which must not include them.
+	// The rules add the errors to the count of the durations, which must not include them.
 	p.TimeOut("prod", "m2", "write", 5*time.Second)
 	want["errors prod m2 write timeout"] = 1
 	want["wait prod m2 write"] = 2

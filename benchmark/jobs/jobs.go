@@ -50,8 +50,7 @@ type Run struct {
 	Cluster string `json:"cluster"`
 	Type    string `json:"type"`
 	State   string `json:"state"` // running, finished, failed, cancelled
-	// Outcome is empty while the run is in progress. It is also empty in runs stored by version 1.2.0 or
-	// earlier.
+	// Outcome is empty while the run is in progress. A stored run may lack it too.
 	Outcome benchmark.Outcome `json:"outcome,omitempty"`
 	// By is the name of the user who started the run, or "schedule" for a scheduled run.
 	By      string     `json:"by"`

@@ -44,7 +44,7 @@ func (s *settings) discoverLocalClusters(ctx context.Context, file *config.File)
 	base, localHost := file.Clusters()[0], local.Look(ctx)
 	configured := s.connections(file)[base.Name]
 
-	// Prefer the default endpoint if it responds, because existing scripts rely on that.
+	// Prefer the default endpoint if it responds, as etcdctl would use it.
 	hosts, defaultMember := cli.Clusters(ctx, localHost), localHost.MemberAt(host.DefaultSocket)
 	if defaultEndpointResponds(ctx, defaultMember, base.TLS.Enabled) {
 		defaultHost := localHost.Running(defaultMember)

@@ -308,7 +308,7 @@ func TestWarnsAboutUnknownEnvVars(t *testing.T) {
 }
 
 // TestBadCORSOriginFailsCheckConfigButNotServe uses a CORS origin that can never match. check config fails, but serve
-// only warns, because released versions start with such a file.
+// only warns, because it can still monitor.
 func TestBadCORSOriginFailsCheckConfigButNotServe(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "monitor.yml")
 	write(t, file, "etcd: {endpoints: ['127.0.0.1:1']}\napi: {cors: {enabled: true, allowed_origins: ['a b']}}")

@@ -243,7 +243,7 @@ func TestRenderAllWritesNothingIfFlagIsInvalid(t *testing.T) {
 	}
 }
 
-// Released versions print these files whatever the shell has set for etcdctl.
+// These files are printed whatever the shell has set for etcdctl.
 func TestRenderIgnoresInvalidEtcdctlEnvVars(t *testing.T) {
 	t.Setenv("ETCDCTL_CACERT", "absent")
 	t.Setenv("ETCD_MONITOR_PROMETHEUS_CLUSTER_LABEL", "etcd_name")

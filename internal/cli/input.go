@@ -18,7 +18,7 @@ import (
 const WarningPrefix = "etcd-monitor: warning: "
 
 // Input records the flags on a command line in order to warn about those that have no effect. Such flags are
-// not errors, because scripts written for earlier releases or for etcdctl pass them. Like the configuration
+// not errors, because scripts written for etcdctl pass them. Like the configuration
 // file, environment variables are shared by all commands, so a variable that another command uses causes no
 // warning.
 type Input struct {

@@ -20,8 +20,8 @@ func (d *document) warnNoEffect(o Origin, path, format string, args ...any) {
 // Ignored returns the warnings from [Load] about settings that have no effect.
 func (f *File) Ignored() []Warning { return slices.Clone(f.c.doc.ignored) }
 
-// warnUnusable records a warning about a value that can never work. It is not an error, because earlier
-// releases start with such a value and an upgrade must not break them.
+// warnUnusable records a warning about a value that can never work. It is not an error, because the
+// exporter can monitor its clusters without it. check config fails for it.
 func (d *document) warnUnusable(o Origin, path, format string, args ...any) {
 	d.warnNoEffect(o, path, format, args...)
 	d.unusable = append(d.unusable, Problem(d.ignored[len(d.ignored)-1]))

@@ -1,6 +1,6 @@
 package promcheck
 
-// Code identifies a kind of finding. Scripts rely on these values, so a released code must never change.
+// Code identifies a kind of finding. Scripts rely on these values.
 type Code string
 
 // Each code has a row in docs/check-prometheus.md, in the same order.

@@ -48,8 +48,7 @@ func (j *judgement) judgeMutedCriticalAlerts() (found []int) {
 			Code: codeInhibitionsMutePages, Severity: cluster.Critical,
 			Text: display.Count(len(items), "inhibition rule") + " can mute critical alerts. " +
 				"Even a silenced alert inhibits others, so an outage may page nobody.",
-			Advice: "Delete all `inhibit_rules` from etcd-monitor 1.1.0 or earlier, " +
-				"or replace them with those from `etcd-monitor render alertmanager`. " +
+			Advice: "Replace the `inhibit_rules` that came from etcd-monitor with those from `etcd-monitor render alertmanager`. " +
 				"If you use the chart's receivers, upgrade the chart. For rules that you wrote yourself, " + exemptAdvice + ".",
 		}, items...)
 	}

@@ -8,7 +8,7 @@ import (
 )
 
 // This file exposes ctl's command-line interface without running anything. The program-wide tests use it to
-// check the manual and compatibility with released versions.
+// check the manual.
 
 // Commands returns the built-in commands with all their flags. Each name begins with "ctl".
 func Commands() []*kingpin.CmdModel {

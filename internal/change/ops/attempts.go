@@ -28,7 +28,7 @@ type Attempt struct {
 	Begun  time.Time `json:"begun"`
 	Helped bool      `json:"helped"` // whether the remedy fixed the problem; false if it has not finished
 
-	// Release 0.1.0 did not record the fields below.
+	// A stored attempt may lack the fields below.
 	Ended   time.Time `json:"ended,omitzero"`
 	Failure string    `json:"failure,omitempty"`
 	By      string    `json:"by,omitempty"`

@@ -46,7 +46,7 @@ type Holder struct {
 type storedHolder struct {
 	Holder
 
-	PID int `json:"pid,omitempty"` // 0 in locks written by earlier versions
+	PID int `json:"pid,omitempty"` // 0 if the lock does not say
 }
 
 // String returns a human-readable description of the holder.

@@ -45,7 +45,7 @@ type prefixLister struct {
 }
 
 // narrowPrefixes returns the prefixes for a plan's JSON, and the amount that they leave out. Scripts delete
-// all keys under these prefixes, so they must never become wider than in an earlier release. A kind of keys
+// all keys under these prefixes, so each must be narrow. A kind of keys
 // with a long enough prefix is listed as it is. Any other prefix is at least as long as the base prefix of
 // its first key, and contains no other.
 func (s *keySurvey) narrowPrefixes(ctx context.Context, kinds []census.Estimate) ([]Prefix, *KeyAmount) {
@@ -119,7 +119,7 @@ func (l *prefixLister) addPrefixOf(ctx context.Context, key string) {
 }
 
 // isNarrow reports whether the prefix of a sampled key is at least as long as the base prefix of the first key
-// under it. Earlier releases went through the keys in order, so they listed that base prefix.
+// under it.
 func (l *prefixLister) isNarrow(ctx context.Context, prefix string) bool {
 	l.survey.splitAt(ctx, prefix)
 	first := l.survey.spansUnder(prefix)[0].first()
@@ -185,8 +185,7 @@ func (l *prefixLister) omitted() *KeyAmount {
 }
 
 // basePrefixOf returns a key up to the end of its second path element. If the path is shorter, its last element
-// is cut before the first digit, so that /jobs/run-0001 belongs to /jobs/run-. Version 1.4.0 listed these
-// prefixes.
+// is cut before the first digit, so that /jobs/run-0001 belongs to /jobs/run-.
 func basePrefixOf(key string) string {
 	depth, lastElement := 0, 0
 	for i := 1; i < len(key); i++ {

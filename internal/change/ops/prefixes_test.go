@@ -8,7 +8,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
-// A script that deletes the first prefix of a plan must not delete more than it did with version 1.4.0.
+// A script that deletes the first prefix of a plan must not delete more than its base prefix.
 func TestJSONPlanKeepsKeyPrefixesNarrow(t *testing.T) {
 	const group, count = "/registry/guard.example.io/", 3000
 

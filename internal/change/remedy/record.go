@@ -42,8 +42,7 @@ func (r *Record) outcomes() []Outcome {
 	for i, a := range r.Attempts {
 		// holds reports whether h is the lock of attempt a. A process takes the lock before it records an
 		// attempt, so that lock is never newer than the attempt. With clock skew, another host's lock can
-		// pass this test too, so the user and host must also match, unless release 0.1.0 wrote the attempt
-		// without them.
+		// pass this test too, so the user and host must also match, if the attempt has them.
 		holds := func(h ops.Holder) bool {
 			return !h.Since.After(a.Begun) && (a.By == "" || h.By == a.By && h.Host == a.Host)
 		}

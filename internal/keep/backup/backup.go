@@ -27,7 +27,7 @@ type Record struct {
 	By        string    `json:"by,omitempty"` // user and host that took it
 	Size      int64     `json:"size_bytes"`
 	SHA256    string    `json:"sha256"` // hash of the whole file, as printed by sha256sum
-	// Job is nil for another tool's backup, and in the records of version 1.8.0 and earlier.
+	// Job is nil for another tool's backup, and if the record names none.
 	Job *Job `json:"job,omitempty"`
 	// Tail is the last 32 bytes of the file in hexadecimal. In a snapshot, these bytes are its hash, so a
 	// file with a different tail is not the file that this record describes. Tail is empty in old records.

@@ -14,7 +14,7 @@ import (
 )
 
 // partName matches the name of a temporary file or directory. It captures the final name and the host's mark,
-// which versions up to 1.5.0 did not write.
+// if there is one.
 var partName = lazyregexp.New(`^\.(.+)\.(etcd-monitor-[0-9a-f]{8}-)?\d+\.part$`)
 
 // otherHostGrace is how long the temporary files of other hosts are spared after their last change, because

@@ -31,8 +31,7 @@ type Alert struct {
 	Cut bool
 }
 
-// UnmarshalJSON decodes a stored alert. Records written by version 1.0 have no Cluster field, so their
-// cluster is taken from the "cluster" label, the only one that version supported.
+// UnmarshalJSON decodes a stored alert. If the record has no Cluster field, its "cluster" label is used.
 func (a *Alert) UnmarshalJSON(text []byte) error {
 	type fields Alert
 	var stored struct {

@@ -2311,7 +2311,7 @@ components:
         outcome:
           type: string
           enum: [passed, missed, inconclusive, too_many_errors, failed, interrupted]
-          description: Absent while it runs, and if version 1.2.0 or earlier stored it.
+          description: Absent while it runs. A stored run may lack it too.
         by: {type: string, description: 'Who started it: schedule, api, or the name of a user.'}
         started: {type: string, format: date-time}
         ended: {type: string, format: date-time, nullable: true}

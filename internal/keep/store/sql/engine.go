@@ -83,7 +83,7 @@ func migrate(ctx context.Context, db *sql.DB, e engine, levels []rollupLevel) er
 		}
 
 		// This index finds events that another process recorded at about the same time. Without it, writing a
-		// burst of events takes quadratic time. Older versions can still use the database.
+		// burst of events takes quadratic time.
 		if _, err := tx.ExecContext(ctx, `CREATE INDEX IF NOT EXISTS etcd_records_subject ON etcd_records (cluster, subject, at)`); err != nil {
 			return err
 		}
@@ -103,7 +103,6 @@ func migrate(ctx context.Context, db *sql.DB, e engine, levels []rollupLevel) er
 }
 
 // addColumns adds a column to etcd_points for each metric that was introduced after the table was created.
-// Older versions can still use the table.
 func addColumns(ctx context.Context, tx *sql.Tx, e engine) error {
 	existing, err := queryColumn[string](ctx, tx, e.columns())
 	if err != nil {

@@ -49,7 +49,7 @@ type Options struct {
 // listedCluster is an entry of the exporter's list of clusters.
 type listedCluster struct {
 	Name      string   `json:"name"`
-	ID        string   `json:"cluster_id"` // empty if no member responds, and before version 1.5.0
+	ID        string   `json:"cluster_id"` // empty if no member responds
 	Endpoints []string `json:"endpoints"`
 }
 
