@@ -72,13 +72,15 @@ groups:
     rules:
       # Timeouts are added to the last classic bucket. If Prometheus stores only native
       # histograms, that gives NaN. The fallback is the native histogram that includes timeouts.
+      # If Prometheus only converts classic buckets, that one has no bounds, and gives Inf.
       - record: etcd_monitor:probe_latency_seconds:p99
         expr: >-
           histogram_quantile(0.99, sum by (cluster, member, op, le) (
             rate(etcd_monitor_probe_duration_seconds_bucket[5m])
             or label_replace(rate(etcd_monitor_probe_errors_total{reason="timeout"}[5m]), "le", "+Inf", "", "")
           )) >= 0
-          or histogram_quantile(0.99, sum by (cluster, member, op) (rate(etcd_monitor_probe_wait_seconds[5m])))
+          or histogram_quantile(0.99, sum by (cluster, member, op) (rate(etcd_monitor_probe_wait_seconds[5m]))) < Inf
+          or histogram_quantile(0.99, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
       - record: etcd_monitor:probes_answered:rate5m
         expr: >-
           sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds_count[5m]))

@@ -72,8 +72,9 @@ func (s scope) probeQuantile(q, op, window string) string {
 
 	timeouts := "label_replace(" + rate("errors_total", `reason="timeout"`) + `, "le", "+Inf", "", "")`
 	classic := aggregate("sum", perMember+", le", rate("duration_seconds_bucket")+" or "+timeouts)
-	native := aggregate("sum", perMember, rate("wait_seconds"))
-	return fmt.Sprintf("histogram_quantile(%s, %s) >= 0\nor\nhistogram_quantile(%s, %s)", q, classic, q, native)
+	native, converted := aggregate("sum", perMember, rate("wait_seconds")), aggregate("sum", perMember, rate("duration_seconds"))
+	return fmt.Sprintf("histogram_quantile(%[1]s, %[2]s) >= 0\nor\nhistogram_quantile(%[1]s, %[3]s) < Inf\nor\nhistogram_quantile(%[1]s, %[4]s)",
+		q, classic, native, converted)
 }
 
 func jobAsCluster(query string) string {

@@ -18,6 +18,12 @@ func TestNativeHistogramP99IncludesProbeTimeouts(t *testing.T) {
 		input("etcd_monitor_probe_errors_total", probe+`,reason="timeout"`, "0+2x10") +
 		"    promql_expr_test:\n" + expectation("10m", "absent(etcd_monitor:probe_latency_seconds:p99 > 4)")
 
+	// If Prometheus converts classic buckets, the waits have only the bucket +Inf.
+	text += nextTest + " converted\n    interval: 1m\n    input_series:\n" +
+		input("etcd_monitor_probe_wait_seconds", probe, "{{schema:-53 count:0 sum:0}}+{{schema:-53 count:100 sum:70 buckets:[100]}}x10") +
+		input(probeHistogram, probe, "{{schema:-53 custom_values:[1]}}+{{schema:-53 count:100 sum:70 custom_values:[1] buckets:[100]}}x10") +
+		"    promql_expr_test:\n" + expectation("10m", "absent(etcd_monitor:probe_latency_seconds:p99 < 1)")
+
 	file := withRules(t, map[string][]rule{"rules.yml": rulesOf(t, exporterRules)}, "test.yml", text)[0]
 	if out, err := runPromtool(t, "test", "rules", file); err != nil {
 		t.Error(out)
