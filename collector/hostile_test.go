@@ -6,6 +6,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
 // hostile returns a cluster in which every value from etcd is as bad as it can
@@ -37,11 +38,11 @@ func hostile() view {
 		failed(long, cluster.ReasonTooLarge, time.Millisecond), failed(nameless, cluster.ReasonInvalid, time.Millisecond),
 		leads(served(likeAnID)))
 	for _, field := range cluster.StatusFields {
-		v.Rejected = append(v.Rejected, Rejected{Member: v.Verdict.Members[2].Label, Field: field, Count: 1})
+		v.Rejected = append(v.Rejected, store.Rejected{Member: v.Verdict.Members[2].Label, Field: field, Count: 1})
 	}
 	// This should never happen, but would spoil the exposition if it did.
 	twice := fleet.Latency{Member: "who\xff", Op: "read_linearizable", Latency: cluster.LatencyOf([]float64{1})}
 	v.Latency = []fleet.Latency{twice, twice}
-	v.Rejected = append(v.Rejected, Rejected{Member: "left\x80", Field: "dbSize", Count: 1})
+	v.Rejected = append(v.Rejected, store.Rejected{Member: "left\x80", Field: "dbSize", Count: 1})
 	return v
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
 // Helpers to write down views: each takes what the endpoints of a cluster
@@ -170,7 +171,7 @@ func (v view) withHistory() view {
 		{Member: m2.ID, Label: "m2", Hash: 1, Revision: 690, CompactRevision: 500},
 	}
 	v.Hash = &fleet.HashReport{At: roundStart, Hashes: hashes, Mismatch: cluster.Diverged(hashes)}
-	v.Rejected = []Rejected{{Member: "m3", Field: "dbSize", Count: 2}}
+	v.Rejected = []store.Rejected{{Member: "m3", Field: "dbSize", Count: 2}}
 	never := time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC)
 	v.Backups = &fleet.Backups{OK: true, Proof: true, State: backup.State{
 		Count: 3, Last: roundStart.Add(-time.Hour), Size: 48 << 20, CountProven: 2, Proven: roundStart.Add(-25 * time.Hour),

@@ -41,14 +41,6 @@ func recorded(t testing.TB, name string) string {
 	return string(log)
 }
 
-func ids(r Report) string {
-	var all []string
-	for _, f := range r.Findings {
-		all = append(all, string(f.ID))
-	}
-	return strings.Join(all, " ")
-}
-
 // line returns a line of zap that was written some seconds after start.
 func line(second float64, level, message, fields string) string {
 	at := start.Add(time.Duration(second * float64(time.Second))).Format(time.RFC3339Nano)
