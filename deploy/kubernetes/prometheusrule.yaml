@@ -1650,17 +1650,16 @@ spec:
     - name: etcd-monitor-probes
       rules:
         # Timeouts are added to the last classic bucket. If Prometheus stores only native
-        # histograms, that gives NaN. The fallback then prefers the native histogram that includes
-        # timeouts, which exporters before 1.3.0 do not have.
+        # histograms, that gives NaN. The fallback is the native histogram that includes timeouts.
+        # If Prometheus only converts classic buckets, that one has no bounds, and gives Inf.
         - record: etcd_monitor:probe_latency_seconds:p99
           expr: >-
             histogram_quantile(0.99, sum by (cluster, member, op, le) (
               rate(etcd_monitor_probe_duration_seconds_bucket[5m])
               or label_replace(rate(etcd_monitor_probe_errors_total{reason="timeout"}[5m]), "le", "+Inf", "", "")
             )) >= 0
-            or histogram_quantile(0.99, sum by (cluster, member, op) (
-              rate(etcd_monitor_probe_wait_seconds[5m]) or rate(etcd_monitor_probe_duration_seconds[5m])
-            ))
+            or histogram_quantile(0.99, sum by (cluster, member, op) (rate(etcd_monitor_probe_wait_seconds[5m]))) < Inf
+            or histogram_quantile(0.99, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
         - record: etcd_monitor:probes_answered:rate5m
           expr: >-
             sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds_count[5m]))
@@ -2699,18 +2698,6 @@ spec:
               label_replace(etcd_monitor_benchmark_last_run_timestamp_seconds, "benchmark", "$1", "type", "(.*)")
             )
 
-        # No alert reads these two summaries of all jobs.
-        - record: etcd_monitor:benchmark_age_limit_seconds
-          expr: >-
-            2 * (max by (cluster, benchmark) (
-              label_replace(etcd_monitor_benchmark_expected_interval_seconds, "benchmark", "$1", "type", "(.*)")
-            ) > 0)
-        - record: etcd_monitor:benchmark_age_seconds
-          expr: >-
-            time() - max by (cluster, benchmark) (
-              label_replace(etcd_monitor_benchmark_last_run_timestamp_seconds, "benchmark", "$1", "type", "(.*)")
-            )
-
         # A failed run does not resolve this alert, because it leaves the missed objective in
         # the Pushgateway and renews its timestamp.
         - record: etcd_monitor:benchmark_job_slo_missed
@@ -3607,7 +3594,7 @@ spec:
                 and on (alertname, cluster, member, instance, pod, kind, op, endpoint, file, subject, storage) ALERTS{alertname=~"Etcd.+",severity="critical",origin=~"exporter|native|apiserver",alertstate="firing"}
               or etcd_monitor:warning_firing{alertname="EtcdNewConnectionsFailing"}
                 and on (cluster) ALERTS{alertname="EtcdNewConnectionsFailing",origin="exporter",severity="critical",alertstate="firing"}
-              or etcd_monitor:warning_firing{alertname=~"Etcd.+",kind!="warning_returned",type=~"cluster_health|network_partition|leader_election|high_latency|proposal_queue|errors|monitoring"}
+              or etcd_monitor:warning_firing{alertname=~"Etcd.+",alertname!="EtcdMemberDown",kind!="warning_returned",type=~"cluster_health|network_partition|leader_election|high_latency|proposal_queue|errors|monitoring"}
                 and on (cluster, origin, via) ALERTS{alertname=~"Etcd(Server)?(QuorumLost|ClusterUnreachable)",origin=~"exporter|native",alertstate="firing"}
               or etcd_monitor:warning_firing{alertname="EtcdMemberDown"}
                 and on (cluster) ALERTS{alertname="EtcdClusterUnreachable",origin="exporter",alertstate="firing"}

@@ -92,9 +92,9 @@ func TestDiskIsBlamedOnlyIfEnoughRequestsWaitedForCommits(t *testing.T) {
 		slow, inDatabase int
 		want             string
 	}{
-		"a throttled 3.7 leader":      {slow: 37, inDatabase: 13, want: "unknown"},
-		"a throttled 3.6 leader":      {slow: 38, inDatabase: 14, want: "unknown"},
-		"a follower with 70 ms syncs": {slow: 62, inDatabase: 28, want: "disk"},
+		"a throttled 3.7 leader":      {slow: 37, inDatabase: 13, want: "cause_unknown"},
+		"a throttled 3.6 leader":      {slow: 38, inDatabase: 14, want: "cause_unknown"},
+		"a follower with 70 ms syncs": {slow: 62, inDatabase: 28, want: "slow_disk"},
 	} {
 		var log strings.Builder
 		for i := range c.slow {
@@ -117,7 +117,7 @@ func TestRecordedStartupFailuresAreClassified(t *testing.T) {
 	want := map[string]string{
 		"address": "address_in_use", "bootstrapped": "already_bootstrapped", "certificate": "certificate_files", "db": "corrupt_database",
 		"flag": "flag_unknown", "permission": "file_access_denied", "removed": "member_removed", "snapdb": "missing_snapshot", "space": "disk_full",
-		"version": "version", "wal": "corrupt_wal", "stall": "slow_disk", "healthy": "",
+		"version": "etcd_older_than_data", "wal": "corrupt_wal", "stall": "slow_disk", "healthy": "",
 	}
 	files, err := filepath.Glob("testdata/starts/*.log.gz")
 	if err != nil || len(files) < len(want) {
@@ -162,7 +162,7 @@ func TestReportClassifiesAndSummarisesIncidents(t *testing.T) {
 		"cut off defragmentation":  {log: line(0, "info", "finished defragmenting directory", `,"path":"abcdef`), ids: "maintenance", text: "unknown length"},
 		"votes":                    {log: line(0, "info", "a1 [logterm: 1, index: 3] sent MsgVote request to b2 at term 9", ""), ids: "cause_unknown"},
 		"started again":            {log: full + line(60, "info", "ready to serve client requests", ""), ids: "disk_full", text: "since started"},
-		"ran on":                   {log: line(0, "error", "purge", `,"error":"permission denied"`) + line(99, "info", "x", ""), ids: "file_access_denied", text: "kept running"},
+		"ran on":                   {log: line(0, "error", "purge", `,"error":"permission denied"`) + line(99, "info", "x", ""), ids: "error_survived", text: "kept running"},
 		"a client without rights":  {log: "Mar 04 11:12:13 h etcd[1]: failed to apply: auth: permission denied\n"},
 		"unknown crash":            {log: line(0, "panic", "surprise", ""), ids: "crashed"},
 		"exit seen by systemd":     {log: "Mar 04 11:12:13 h systemd[1]: etcd.service: Main process exited, code=exited, status=1/FAILURE", ids: "crashed"},
@@ -173,7 +173,7 @@ func TestReportClassifiesAndSummarisesIncidents(t *testing.T) {
 		"other cluster":            {log: line(0, "warn", "request cluster ID mismatch", ""), ids: "cluster_id_mismatch"},
 		"drift":                    {log: line(0, "warn", "prober found high clock drift", `,"clock-drift":"3s"`), ids: "clock_drift"},
 		"expired":                  {log: line(0, "warn", "rejected connection", `,"error":"x509: certificate has expired"`), ids: "certificate_expired"},
-		"rejected":                 {log: line(0, "warn", "rejected connection", `,"error":"remote error: tls: bad certificate"`), ids: "certificate_other_ca"},
+		"rejected":                 {log: line(0, "warn", "rejected connection", `,"error":"remote error: tls: bad certificate"`), ids: "certificate_rejected"},
 		"a file is no connection": {
 			log: line(0, "error", "creating peer listener failed", `,"error":"x509: malformed"`) + line(0, "fatal", "discovery failed", `,"error":"x509: malformed"`),
 			ids: "certificate_files",

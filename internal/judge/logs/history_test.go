@@ -66,7 +66,7 @@ func TestFindingsDescribeLatestState(t *testing.T) {
 		},
 		"an error that was once fatal": {
 			log: dies(0, "no space left on device") + comesUp(10, v) + line(900, "warn", "x", `,"error":"no space left on device"`),
-			ids: "disk_full", says: "kept running",
+			ids: "error_survived", says: "kept running",
 		},
 		"the newest line first": {log: strings.Join(newestFirst, ""), ids: "disk_error", says: "since started"},
 		"a clock set back":      {log: comesUp(900, v) + up + dies(50, "new"), ids: "crashed", says: "critical"},

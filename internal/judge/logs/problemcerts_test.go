@@ -40,7 +40,7 @@ func TestPeerCertificateErrorIsReportedAsRootCause(t *testing.T) {
 	}
 
 	client := failure("rejected connection on client endpoint", "remote error: tls: bad certificate")
-	if r := explain(t, begin+client+exit); ids(r) != "join_peers_unreachable certificate_other_ca" {
+	if r := explain(t, begin+client+exit); ids(r) != "join_peers_unreachable certificate_rejected" {
 		t.Errorf("a client is blamed: %s", ids(r))
 	}
 }

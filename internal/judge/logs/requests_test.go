@@ -12,15 +12,15 @@ func TestRequestsAreMeasuredWhole(t *testing.T) {
 
 	for name, c := range map[string]struct{ took, request, response, want string }{
 		"many puts": {
-			took: "200ms", request: "header:<ID:1> txn:<compare:<> success:<" + puts + "> failure:<" + puts + ">>", want: "writes: write 1200000 0",
+			took: "200ms", request: "header:<ID:1> txn:<compare:<> success:<" + puts + "> failure:<" + puts + ">>", want: "write_flood: write 1200000 0",
 		},
 		"many ranges": {
 			took: "200ms", request: `compare:<> success:<request_range:{key:"/a"} request_range:{key:"/b"}> failure:<>`,
 			response: "responses:<range_response_count:1 range_response_count:5000> size:90000", want: "large_reads: read 90000 5001",
 		},
-		"a key that resembles a put": {took: "200ms", request: `header:{ID:1} delete_range:{key:"output:1"}`, want: "disk: delete 0 0"},
-		"an uncounted deletion":      {took: "200ms", request: `header:<ID:1> delete_range:<key:"a" range_end:"b" >`, want: "unknown: delete 0 0"},
-		"a lowered warning duration": {took: "2ms", request: `header:<ID:1> put:<key:"a" value_size:1 >`, want: "unknown: write 1 0"},
+		"a key that resembles a put": {took: "200ms", request: `header:{ID:1} delete_range:{key:"output:1"}`, want: "slow_disk: delete 0 0"},
+		"an uncounted deletion":      {took: "200ms", request: `header:<ID:1> delete_range:<key:"a" range_end:"b" >`, want: "cause_unknown: delete 0 0"},
+		"a lowered warning duration": {took: "2ms", request: `header:<ID:1> put:<key:"a" value_size:1 >`, want: "cause_unknown: write 1 0"},
 	} {
 		fields := fmt.Sprintf(`,"took":%q,"request":%q,"response":%q`, c.took, c.request, c.response)
 		r := explain(t, every(1, 0, 5, "warn", "apply request took too long", fields))

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/logs"
 )
 
@@ -60,7 +61,7 @@ func TestFailuresOfOtherProgramsAreListed(t *testing.T) {
 		`level=info msg="this server is a not a member of the etcd cluster. Found [a], expect: b"`: "platforms.md#k3s-and-rke2",
 	} {
 		for _, input := range []string{log, quiet + log} {
-			if found, out := printed(t, input); found != "client_error" || !strings.Contains(out, want) {
+			if found, out := printed(t, input); check.ID(found).Check().Subject != check.ClientErrors || !strings.Contains(out, want) {
 				t.Errorf("%s: got %q:\n%s", input, found, out)
 			}
 		}
@@ -80,11 +81,11 @@ func TestFailuresOfOtherProgramsAreListed(t *testing.T) {
 func TestLinesAreQuotedAndExplained(t *testing.T) {
 	older := line(0, "fatal", "invalid downgrade; server version is lower than determined cluster version", `,"current-server-version":"3.5.35","determined-cluster-version":"3.6"`)
 	for _, c := range []struct{ log, ids, text string }{
-		{older, "version", "current-server-version=3.5.35, determined-cluster-version=3.6"},
-		{older, "version", "is older than"},
-		{older[:strings.Index(older, " version is")], "version", "invalid downgrade; server"},
-		{line(0, "panic", "detected disallowed v2 WAL for stage", ""), "version", "tasks.md#v2-api-data"},
-		{line(0, "error", "illegal v2store content", ""), "version", "tasks.md#v2-api-data"},
+		{older, "etcd_older_than_data", "current-server-version=3.5.35, determined-cluster-version=3.6"},
+		{older, "etcd_older_than_data", "is older than"},
+		{older[:strings.Index(older, " version is")], "version_does_not_fit", "invalid downgrade; server"},
+		{line(0, "panic", "detected disallowed v2 WAL for stage", ""), "v2_data", "tasks.md#v2-api-data"},
+		{line(0, "error", "illegal v2store content", ""), "v2_data", "tasks.md#v2-api-data"},
 		{line(0, "warn", "rejected connection", `,"server-name":"","error":"EOF"`), "", "Next: No action is needed unless"},
 		{line(0, "warn", "'data-dir' was empty; using default", ""), "", "stall or failure"},
 		{"2026-03-04 10:00:00.000000 W | etcdmain: no data-dir provided, using default data-dir ./a", "", "stall or failure"},
@@ -117,32 +118,32 @@ func TestPastedLogLinesAreExplained(t *testing.T) {
 		{line(0, "warn", "rejected connection on peer endpoint", `,"error":"tls: client didn't provide a certificate"`), "", "port check"},
 		{line(0, "warn", "rejected connection", `,"error":"EOF"`), "", "port checks"},
 		{`2026-03-04 10:00:00.000000 I | embed: rejected connection from "a" (error "x509: certificate has expired", ServerName "")`, "certificate_expired", ""},
-		{line(0, "info", "x", "") + "Mar 04 11:12:13 h systemd[1]: etcd-backup.service: Main process exited, code=exited, status=1/FAILURE", "client_error", "no known pattern"},
+		{line(0, "info", "x", "") + "Mar 04 11:12:13 h systemd[1]: etcd-backup.service: Main process exited, code=exited, status=1/FAILURE", "other_failure", "no known pattern"},
 		{line(0, "error", "surprise 1", "") + line(0, "error", "surprise 2", ""), "", "2 lines like: surprise 1"},
-		{"2026-03-04 10:00:00,123 ERROR: Invalid auth token: abc.12", "client_error", "--auth-token-ttl"},
+		{"2026-03-04 10:00:00,123 ERROR: Invalid auth token: abc.12", "token_expired", "--auth-token-ttl"},
 		{line(0, "warn", "invalid auth token", `,"token":"abc.12"`), "", "--auth-token-ttl"},
-		{`got malformed auth message: "CommonName of client sending a request against gateway will be ignored and not used as expected"`, "client_error", "no CN"},
-		{`failed to fetch data from etcd: 404 page not found`, "client_error", "v2 API"},
-		{"[error] config_etcd.lua:568: no healthy etcd endpoint available, next retry after 2s", "client_error", "given up"},
+		{`got malformed auth message: "CommonName of client sending a request against gateway will be ignored and not used as expected"`, "gateway_rejects_common_name", "no CN"},
+		{`failed to fetch data from etcd: 404 page not found`, "path_not_found", "v2 API"},
+		{"[error] config_etcd.lua:568: no healthy etcd endpoint available, next retry after 2s", "client_gave_up", "given up"},
 		{line(0, "info", "starting an etcd server", "") + line(500, "info", "starting an etcd server", ""), "", "shows 1 restart of"},
-		{`Get "http://10.0.0.1:2379/metrics": EOF`, "client_error", "requires TLS"},
-		{`Get "http://10.0.0.1:2379/metrics": read tcp 10.0.0.9:4000->10.0.0.1:2379: read: connection reset by peer`, "client_error", "requires TLS"},
-		{"Err: quorum check failed 12 times in a row: 4m since last heartbeat update has been received", "client_error", "Cilium's own check"},
-		{"F1020 09:11:40.326219 1 server.go:244] leaderelection lost", "client_error", "not etcd's"},
-		{`[WARN] [etcd/etcd_kv.go:648] ["Slow etcd operation save"] ["time spent"=7s]`, "client_error", "etcd's own log"},
-		{"remote error: tls: bad certificate", "client_error", "rejected the other's certificate"},
+		{`Get "http://10.0.0.1:2379/metrics": EOF`, "scrape_without_tls", "requires TLS"},
+		{`Get "http://10.0.0.1:2379/metrics": read tcp 10.0.0.9:4000->10.0.0.1:2379: read: connection reset by peer`, "scrape_without_tls", "requires TLS"},
+		{"Err: quorum check failed 12 times in a row: 4m since last heartbeat update has been received", "cilium_check_failed", "Cilium's own check"},
+		{"F1020 09:11:40.326219 1 server.go:244] leaderelection lost", "controller_lost_lease", "not etcd's"},
+		{`[WARN] [etcd/etcd_kv.go:648] ["Slow etcd operation save"] ["time spent"=7s]`, "client_request_slow", "etcd's own log"},
+		{"remote error: tls: bad certificate", "client_tls_rejected", "rejected the other's certificate"},
 		{`2026-03-04 10:00:00.000000 W | etcdserver: failed to apply request "header:<ID:7 > put:<key:\"/k\" >" with response "" took (76µs) to execute, err is auth: revision in header is old`, "auth_revision_old", "EtcdMemberDataDiffers"},
-		{"Error: unhealthy cluster", "client_error", "any of its endpoints"},
-		{`exec: "curl": executable file not found in $PATH`, "client_error", "tasks.md#health-checks"},
-		{"failed to receive watch request from gRPC stream: stream error: stream ID 3; CANCEL", "client_error", "harmless"},
+		{"Error: unhealthy cluster", "endpoint_unhealthy", "any of its endpoints"},
+		{`exec: "curl": executable file not found in $PATH`, "health_check_needs_curl", "tasks.md#health-checks"},
+		{"failed to receive watch request from gRPC stream: stream error: stream ID 3; CANCEL", "stream_ended", "harmless"},
 		{`2026-03-04 10:00:00.000000 I | etcdmain: Loading server configuration from "c.yml". Other configuration command line flags and environment variables will be ignored if provided.`, "", "into the file"},
 		{line(0, "info", "loaded server configuration, other configuration command line flags and environment variables will be ignored if provided", ""), "", "into the file"},
-		{`time="2026-03-04T10:00:00Z" level=info msg="Kine available at unix://kine.sock"`, "client_error", "There is no etcd"},
-		{"Error: open /etc/kubernetes/pki/etcd/client.crt: no such file or directory", "client_error", "platforms.md"},
+		{`time="2026-03-04T10:00:00Z" level=info msg="Kine available at unix://kine.sock"`, "kine_in_use", "There is no etcd"},
+		{"Error: open /etc/kubernetes/pki/etcd/client.crt: no such file or directory", "certificate_path_missing", "platforms.md"},
 		{line(0, "warn", "rejected connection", `,"error":"tls: client didn't provide a certificate"`), "", "--listen-metrics-urls"},
-		{"Error: context deadline exceeded", "client_error", "gave up"},
-		{`E0304 11:12:13.000000 1 status.go:71] "etcdserver: request timed out"`, "client_error", "EtcdProposalsFailing"},
-		{`{"level":"warn","logger":"etcd-client","msg":"retrying of unary invoker failed","error":"DeadlineExceeded: connection refused"}`, "client_error", "Nothing is listening"},
+		{"Error: context deadline exceeded", "client_deadline", "gave up"},
+		{`E0304 11:12:13.000000 1 status.go:71] "etcdserver: request timed out"`, "request_timed_out", "EtcdProposalsFailing"},
+		{`{"level":"warn","logger":"etcd-client","msg":"retrying of unary invoker failed","error":"DeadlineExceeded: connection refused"}`, "connection_refused", "Nothing is listening"},
 		{"member ab has already been bootstrapped", "already_bootstrapped", "--data-dir"},
 		{stall[:70] + "\n" + stall[70:] + "what\n" + line(0, "info", "x", ""), "", "Most of the input"},
 		{slowRead(0, "\x00\x01/a", time.Second, 9), "cause_unknown", "(binary keys)"},

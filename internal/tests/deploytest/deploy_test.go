@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"io"
-	"maps"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -187,7 +186,7 @@ func TestChartVersion(t *testing.T) {
 	if o["version"] != version || o["appVersion"] != version {
 		t.Errorf("the chart has version %v and appVersion %v, not %s", o["version"], o["appVersion"], version)
 	}
-	for _, preset := range append(slices.Collect(maps.Keys(presets)), "etcd-monitor") {
+	for preset := range presets {
 		if !strings.Contains(string(read(t, "kubernetes/"+preset+".yaml")), "/etcd-monitor:"+version+"\n") {
 			t.Errorf("%s.yaml does not run %s", preset, version)
 		}

@@ -1225,9 +1225,7 @@ groups:
           histogram_quantile(0.99, sum by («cluster:», member, op, le«keep:, LABEL») (
             rate(etcd_monitor_probe_duration_seconds_bucket[5m])
             or label_replace(rate(etcd_monitor_probe_errors_total{reason="timeout"}[5m]), "le", "+Inf", "", "")
-          )) >= 0 or histogram_quantile(0.99, sum by («cluster:», member, op«keep:, LABEL») (
-            rate(etcd_monitor_probe_wait_seconds[5m]) or rate(etcd_monitor_probe_duration_seconds[5m])
-          ))
+          )) >= 0 or histogram_quantile(0.99, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_wait_seconds[5m]))) < Inf or histogram_quantile(0.99, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
       - record: etcd_monitor:probes_answered:rate5m
         expr: |-
           sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds_count[5m])) or sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probes_answered_total[5m]))
@@ -2017,16 +2015,6 @@ groups:
           time() - max by («cluster:», benchmark, job«keep:, LABEL») (
             label_replace(etcd_monitor_benchmark_last_run_timestamp_seconds, "benchmark", "$1", "type", "(.*)")
           )
-      - record: etcd_monitor:benchmark_age_limit_seconds
-        expr: |-
-          2 * (max by («cluster:», benchmark«keep:, LABEL») (
-            label_replace(etcd_monitor_benchmark_expected_interval_seconds, "benchmark", "$1", "type", "(.*)")
-          ) > 0)
-      - record: etcd_monitor:benchmark_age_seconds
-        expr: |-
-          time() - max by («cluster:», benchmark«keep:, LABEL») (
-            label_replace(etcd_monitor_benchmark_last_run_timestamp_seconds, "benchmark", "$1", "type", "(.*)")
-          )
       - record: etcd_monitor:benchmark_job_slo_missed
         expr: |-
           max by («cluster:», benchmark, job, slo«keep:, LABEL») (
@@ -2753,7 +2741,7 @@ groups:
               and on (alertname, «cluster:», member, instance, pod, kind, op, endpoint, file, subject, storage«keep:, LABEL») ALERTS{alertname=~"Etcd.+",severity="critical",origin=~"exporter|native|apiserver",alertstate="firing"}
             or etcd_monitor:warning_firing{alertname="EtcdNewConnectionsFailing"}
               and on («cluster:»«keep:, LABEL») ALERTS{alertname="EtcdNewConnectionsFailing",origin="exporter",severity="critical",alertstate="firing"}
-            or etcd_monitor:warning_firing{alertname=~"Etcd.+",kind!="warning_returned",type=~"cluster_health|network_partition|leader_election|high_latency|proposal_queue|errors|monitoring"}
+            or etcd_monitor:warning_firing{alertname=~"Etcd.+",alertname!="EtcdMemberDown",kind!="warning_returned",type=~"cluster_health|network_partition|leader_election|high_latency|proposal_queue|errors|monitoring"}
               and on («cluster:», origin, via«keep:, LABEL») ALERTS{alertname=~"Etcd(Server)?(QuorumLost|ClusterUnreachable)",origin=~"exporter|native",alertstate="firing"}
             or etcd_monitor:warning_firing{alertname="EtcdMemberDown"}
               and on («cluster:»«keep:, LABEL») ALERTS{alertname="EtcdClusterUnreachable",origin="exporter",alertstate="firing"}

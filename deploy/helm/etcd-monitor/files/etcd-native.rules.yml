@@ -1732,7 +1732,7 @@ groups:
               and on («cluster:», kind«keep:, LABEL») ALERTS{alertname=~"Etcd.+",origin="exporter",alertstate="firing"}
             or etcd_server:warning_firing
               and on (alertname, «cluster:», member, instance, pod, kind, op, endpoint, file, subject, storage«keep:, LABEL») ALERTS{alertname=~"Etcd.+",severity="critical",origin=~"exporter|native|apiserver",alertstate="firing"}
-            or etcd_server:warning_firing{alertname=~"Etcd.+",kind!="warning_returned",type=~"cluster_health|network_partition|leader_election|high_latency|proposal_queue|errors|monitoring"}
+            or etcd_server:warning_firing{alertname=~"Etcd.+",alertname!="EtcdMemberDown",kind!="warning_returned",type=~"cluster_health|network_partition|leader_election|high_latency|proposal_queue|errors|monitoring"}
               and on («cluster:», origin, via«keep:, LABEL») ALERTS{alertname=~"Etcd(Server)?(QuorumLost|ClusterUnreachable)",origin=~"exporter|native",alertstate="firing"}
             or etcd_server:warning_firing{alertname=~"Etcd(Server)?(ProbeLatencyHigh|LatencySLOBurn|GRPCRequestsSlow|WritesSlow|GRPCErrorBudgetBurn|GRPCErrorsSlowBurn|SlowApplies|SlowReadIndex|HeartbeatSendFailures|ProposalsPending|MonitorScrapeSlow)"}
               and on («cluster:»«keep:, LABEL») ALERTS{alertname=~"Etcd.+",kind=~"quorum_lost|alarm_active|network_partition|wal_fsync_slow|peer_round_trip_slow",origin=~"exporter|native",alertstate="firing"}
