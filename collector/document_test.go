@@ -30,8 +30,6 @@ These are the metrics that the exporter serves at ` + "`/metrics`" + `. The page
 * **Times** are Unix time. **IDs** are hexadecimal, as etcdctl prints them.
 * **The supported formats** are text, OpenMetrics, and protobuf with Prometheus' native histograms. In OpenMetrics, go_memstats_alloc_bytes_total has no type, because as a counter it would clash with a gauge. To request only some metrics, list them in the URL: ` + "`/metrics?name[]=etcd_monitor_cluster_up`" + `.
 
-<a id="how-old-a-value-can-be"></a>
-
 ## Data freshness
 
 Every scrape queries the members again in [a round of requests](how-it-works.md#scrape-batching). A value is older than the scrape only in these cases:

@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"embed"
 	"io/fs"
-	"regexp"
 	"slices"
 	"strings"
 )
@@ -51,9 +50,7 @@ func RunbookCommands() []byte {
 		panic(err) // it is embedded
 	}
 
-	// A section starts with its heading, or with the anchor above a renamed heading.
-	sectionStart := regexp.MustCompile(`(?m)^(## |<a id=)`)
-	return page[sectionStart.FindIndex(page)[0]:]
+	return page[bytes.Index(page, []byte("\n## "))+1:]
 }
 
 // Runbooks returns the names of all alerts that have a runbook, whether dedicated or shared.

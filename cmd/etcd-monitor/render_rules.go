@@ -16,7 +16,6 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/docs"
 	"github.com/etcd-monitor/etcd-monitor/internal/alerting/rulefile"
-	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/rules"
@@ -170,11 +169,11 @@ func addRenderRunbook(render *kingpin.CmdClause) command {
 		case "":
 			return []byte(strings.Join(docs.Runbooks(), "\n") + "\n"), nil
 		case "README": // The runbooks link to this page as README.
-			return withoutAnchors(docs.RunbookCommands()), nil
+			return docs.RunbookCommands(), nil
 		}
 		page, err := docs.Runbook(*name)
 		if !errors.Is(err, fs.ErrNotExist) {
-			return withoutAnchors(page), err
+			return page, err
 		}
 		if best := config.ClosestMatch(*name, docs.Runbooks()); best != "" {
 			return nil, cli.UsageError(fmt.Errorf("there is no runbook %q (did you mean %s?)", *name, best))
@@ -182,8 +181,3 @@ func addRenderRunbook(render *kingpin.CmdClause) command {
 		return nil, cli.UsageError(fmt.Errorf("there is no runbook %q: `render runbook` lists all runbooks", *name))
 	})
 }
-
-var anchorLine = lazyregexp.New(`(?m)^<a id="[\w-]+"></a>\s+`)
-
-// withoutAnchors removes the HTML anchors of renamed headings, which are clutter in a terminal.
-func withoutAnchors(page []byte) []byte { return anchorLine.ReplaceAll(page, nil) }

@@ -47,15 +47,6 @@ func TestRenderRules(t *testing.T) {
 	}
 }
 
-func TestRenderRunbookOmitsAnchors(t *testing.T) {
-	for _, name := range []string{"README", "EtcdQuorumLost"} {
-		code, out, _ := runCommand(t, "render", "runbook", name)
-		if code != 0 || strings.Contains(out, "<a id=") {
-			t.Errorf("%s: exit %d, want 0 and no HTML anchors:\n%s", name, code, out)
-		}
-	}
-}
-
 // The generated directory has everything that Alertmanager needs.
 func TestRenderAlertmanagerWritesConfigAndSecrets(t *testing.T) {
 	dir := t.TempDir()

@@ -45,8 +45,6 @@ etcd-monitor check config config.example.yaml --print    # shows every value and
 
 The tables on this page list every key, with its flag if it has one. They are generated from ` + "`internal/config/keys_*.go`" + `. ` + "`etcd-monitor serve --help`" + ` lists all flags, including those that have no key, such as ` + "`--web.listen-address`" + `, ` + "`--web.config.file`" + ` and the flags that enable or disable [collectors](metrics.md#collectors).
 
-<a id="flags-variables-and-the-file"></a>
-
 ## Precedence
 
 Flags override environment variables, which override the file, which overrides the defaults.
@@ -55,8 +53,6 @@ Flags override environment variables, which override the file, which overrides t
 * To turn off a boolean flag, prefix its name with ` + "`--no-`" + `, as in ` + "`--no-collector.probes`" + `.
 * If the file has neither an ` + "`etcd`" + ` nor a ` + "`clusters`" + ` section, etcd-monitor also reads etcdctl's variables ` + "`ETCDCTL_ENDPOINTS`" + `, ` + "`_CACERT`" + `, ` + "`_CERT`" + `, ` + "`_KEY`" + `, ` + "`_USER`" + ` and ` + "`_PASSWORD`" + `. They apply only to settings that are not given in any other way.
 * Flags for a single cluster cannot be combined with ` + "`clusters`" + `. Threshold flags are the exception: they apply to all clusters.
-
-<a id="how-to-write-values"></a>
 
 ## Value syntax
 
@@ -118,9 +114,6 @@ func configurationDocument() string {
 	var b strings.Builder
 	b.WriteString(configurationPreface)
 	for _, c := range chapters {
-		if c.prefix == "prometheus" { // Links to the chapter's former title must keep working.
-			b.WriteString(`<a id="your-prometheus"></a>` + "\n\n")
-		}
 		fmt.Fprintf(&b, "## %s\n\n", c.title)
 		if c.text != "" {
 			b.WriteString(c.text + "\n\n")

@@ -61,25 +61,13 @@ var headings = map[check.Subject]string{
 	check.Speed:        "Performance",
 }
 
-// writeFormerAnchor keeps links to a former heading working.
-func writeFormerAnchor(page *strings.Builder, heading string) {
-	id := strings.NewReplacer(" ", "-", ",", "").Replace(strings.ToLower(heading))
-	fmt.Fprintf(page, "\n<a id=%q></a>\n", id)
-}
-
 func writeSubject(page *strings.Builder, checks []check.Check) {
 	subject := checks[0].Subject
 	heading := string(subject)
 	if renamed, ok := headings[subject]; ok {
-		writeFormerAnchor(page, heading)
 		heading = renamed
 	}
 	fmt.Fprintf(page, "\n## %s\n", heading)
-
-	if subject == check.Memory { // Released versions had a table of alert-only checks here.
-		writeFormerAnchor(page, "Memory only in the rules")
-		writeFormerAnchor(page, "Memory alert-only checks")
-	}
 
 	var byRules []string
 	for _, c := range checks {
@@ -91,7 +79,6 @@ func writeSubject(page *strings.Builder, checks []check.Check) {
 	}
 
 	if len(byRules) > 0 {
-		writeFormerAnchor(page, string(subject)+" only in the rules")
 		fmt.Fprintf(page, "\n### %s: alert-only checks\n\n| ID | Meaning | Alert |\n|---|---|---|\n%s", heading, strings.Join(byRules, ""))
 	}
 }

@@ -103,8 +103,6 @@ func rowOf(s *scenario, res result) string {
 }
 
 const notRun = `
-<a id="what-people-receive"></a>
-
 ## Notifications
 
 [messages.txt](../internal/tests/faulttest/testdata/messages.txt) lists the messages on each channel for these faults, with a reason for every alert after the first. It comes from a replay with both rule files and the Alertmanager configuration as they are shipped.

@@ -13,7 +13,6 @@ import (
 	"github.com/yuin/goldmark/util"
 
 	"github.com/etcd-monitor/etcd-monitor/docs"
-	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/golden"
 )
 
@@ -73,27 +72,11 @@ func runbookLink(to string) string {
 	}
 }
 
-// formerAnchors keeps links to renamed headings working. The renderer omits raw HTML, so each
-// paragraph that consists of an HTML anchor becomes an empty paragraph with the same ID.
-type formerAnchors struct{}
-
-var htmlAnchor = lazyregexp.New(`^<a id="([\w-]+)"></a>$`)
-
-// Transform implements parser.ASTTransformer.
-func (formerAnchors) Transform(doc *ast.Document, reader text.Reader, _ parser.Context) {
-	for block := doc.FirstChild(); block != nil; block = block.NextSibling() {
-		if m := htmlAnchor.FindSubmatch(block.Lines().Value(reader.Source())); m != nil {
-			block.RemoveChildren(block)
-			block.SetAttributeString("id", m[1])
-		}
-	}
-}
-
 // renderMarkdown converts bundled Markdown to HTML. Raw HTML in it is omitted.
 func renderMarkdown(page []byte) (string, error) {
 	markdown := goldmark.New(goldmark.WithExtensions(extension.Table), goldmark.WithParserOptions(
 		parser.WithAutoHeadingID(),
-		parser.WithASTTransformers(util.Prioritized(runbookLinks{}, 100), util.Prioritized(formerAnchors{}, 100)),
+		parser.WithASTTransformers(util.Prioritized(runbookLinks{}, 100)),
 	))
 	var html bytes.Buffer
 	if err := markdown.Convert(page, &html); err != nil {
