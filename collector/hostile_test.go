@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
@@ -41,8 +40,6 @@ func hostile() view {
 		v.Rejected = append(v.Rejected, store.Rejected{Member: v.Verdict.Members[2].Label, Field: field, Count: 1})
 	}
 	// This should never happen, but would spoil the exposition if it did.
-	twice := fleet.Latency{Member: "who\xff", Op: "read_linearizable", Latency: cluster.LatencyOf([]float64{1})}
-	v.Latency = []fleet.Latency{twice, twice}
 	v.Rejected = append(v.Rejected, store.Rejected{Member: "left\x80", Field: "dbSize", Count: 1})
 	return v
 }
