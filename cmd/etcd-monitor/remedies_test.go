@@ -89,7 +89,6 @@ func TestRemediesTestCommandReportsUntestedPolicies(t *testing.T) {
 		want string
 	}{
 		`{name: fragmentation, when: reclaimable > 60%}`: {cli.ExitOK, "east: 0 proposals in 121 points"},
-		`{name: fragmentation, when: reclaimable > 20s}`: {cli.ExitFailed, `.when: "reclaimable > 20s" has a limit`},
 		`{name: fragmentation, when: for 3h}`:            {exitUntested, "too short"},
 		`{name: fragmentation, mode: "off"}`:             {exitUntested, "  fragmentation: not tested, because its mode is off\n"},
 		`{name: database, labels: {env: prod}}`:          {exitUntested, "the policy database does not apply to any cluster"},

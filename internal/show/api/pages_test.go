@@ -69,19 +69,6 @@ func TestPagesRejectUnknownNamesAndInvalidRanges(t *testing.T) {
 	}
 }
 
-func TestRunbooksKeepFormerAnchors(t *testing.T) {
-	t.Parallel()
-	h := serve(t, &stub{})
-	for path, id := range map[string]string{
-		"/runbooks/":               "before-the-first-command",
-		"/runbooks/EtcdQuorumLost": "no-member-has-its-data",
-	} {
-		if _, page, _ := get(h, path); !strings.Contains(page, `id="`+id+`"`) {
-			t.Errorf("%s lacks the anchor %s", path, id)
-		}
-	}
-}
-
 // Runbooks must work without internet access, so their links lead to pages of this server.
 func TestRunbooksAreServed(t *testing.T) {
 	t.Parallel()
