@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"math"
 	"strconv"
-
-	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
 // formatNumber rounds to three significant digits, or to a whole number from 100 upwards. It never
@@ -21,14 +19,6 @@ func formatNumber(v float64) string {
 }
 
 func formatPercent(percent float64) string { return formatNumber(percent) + " %" }
-
-// formatBytes is like display.Bytes, but does not round a small size to 0 KiB.
-func formatBytes(n int64) string {
-	if n < 1<<10 {
-		return fmt.Sprintf("%d B", n)
-	}
-	return display.Bytes(float64(n))
-}
 
 // formatSetting formats a value that the user chose. Numbers are not rounded, so that an invalid
 // or changed setting is recognisable.

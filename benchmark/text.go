@@ -93,7 +93,7 @@ func (t *textWriter) heading(r Report) {
 
 	t.line("  %s", details)
 	if p := r.Preparation; p.Keys > 0 {
-		t.line("  written beforehand: %s, %s, in %s", display.Count(p.Keys, "key"), formatBytes(p.Bytes), display.PreciseSeconds(p.Seconds))
+		t.line("  written beforehand: %s, %s, in %s", display.Count(p.Keys, "key"), display.Size(p.Bytes), display.PreciseSeconds(p.Seconds))
 	}
 }
 

@@ -6,8 +6,8 @@ import (
 	"hash/crc32"
 	"strings"
 	"unicode"
-	"unicode/utf8"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
@@ -33,7 +33,7 @@ func FitLabel(s string) string {
 
 	suffix := fmt.Sprintf("...%08x", crc32.ChecksumIEEE([]byte(s)))
 
-	return truncate(s, MaxLabelValue-len(suffix)) + suffix
+	return display.Truncate(s, MaxLabelValue-len(suffix), suffix)
 }
 
 // SafeLabel makes untrusted text safe for a label value: valid UTF-8, no control
@@ -52,16 +52,7 @@ func sanitise(s string, n int) string {
 		}
 		return r
 	}, s)
-	return truncate(s, n)
-}
-
-// truncate shortens s to at most n bytes without splitting a character.
-func truncate(s string, n int) string {
-	for len(s) > n {
-		_, size := utf8.DecodeLastRuneInString(s)
-		s = s[:len(s)-size]
-	}
-	return s
+	return display.Truncate(s, n, "")
 }
 
 // assignLabels gives each member a label that is unique in its cluster. The label is the member's
@@ -88,7 +79,7 @@ func uniqueLabel(name, id string, usedLabels map[string]bool) string {
 		if n > 1 {
 			suffix += fmt.Sprintf("-%d", n)
 		}
-		candidate = truncate(name, maxLabelLen-len(suffix)) + suffix
+		candidate = display.Truncate(name, maxLabelLen-len(suffix), "") + suffix
 	}
 	return candidate
 }

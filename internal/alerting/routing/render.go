@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/prometheus/common/model"
 	"go.yaml.in/yaml/v4"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/alerting/yamlnode"
@@ -154,9 +155,9 @@ func (r *renderer) configureGlobal() {
 func (r *renderer) configureRoutes() {
 	top := yamlnode.Get(r.root, "route")
 	yamlnode.Set(top, "receiver", r.catchAllChannel())
-	yamlnode.Set(top, "group_interval", formatDuration(r.alerts.DedupWindow))
+	yamlnode.Set(top, "group_interval", model.Duration(r.alerts.DedupWindow).String())
 	if r.alerts.RepeatInterval > 0 {
-		yamlnode.Set(top, "repeat_interval", formatDuration(r.alerts.RepeatInterval))
+		yamlnode.Set(top, "repeat_interval", model.Duration(r.alerts.RepeatInterval).String())
 	}
 	for _, route := range yamlnode.Items(yamlnode.Get(top, "routes")) {
 		if yamlnode.Text(route, "receiver") == "watchdog" {
@@ -173,7 +174,7 @@ func (r *renderer) configureRoutes() {
 			yamlnode.Drop(route, "group_interval")
 		}
 		if severity == "info" {
-			yamlnode.Set(route, "group_interval", formatDuration(r.infoInterval()))
+			yamlnode.Set(route, "group_interval", model.Duration(r.infoInterval()).String())
 		}
 		setLeaves(route, r.leaves(r.alerts.ChannelsFor(severity)))
 	}
@@ -271,22 +272,4 @@ func channelRoutes(channels []string) (leaves []*yaml.Node) {
 		leaves = append(leaves, leaf)
 	}
 	return leaves
-}
-
-// formatDuration formats d for Alertmanager, using the largest unit that divides it evenly.
-func formatDuration(d time.Duration) string {
-	for _, u := range []struct {
-		unit time.Duration
-		name string
-	}{
-		{unit: 24 * time.Hour, name: "d"},
-		{unit: time.Hour, name: "h"},
-		{unit: time.Minute, name: "m"},
-		{unit: time.Second, name: "s"},
-	} {
-		if d >= u.unit && d%u.unit == 0 {
-			return strconv.FormatInt(int64(d/u.unit), 10) + u.name
-		}
-	}
-	return strconv.FormatInt(d.Milliseconds(), 10) + "ms"
 }

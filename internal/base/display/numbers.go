@@ -61,7 +61,8 @@ func Count[N int | int64](n N, noun string) string {
 	return humanize.Comma(int64(n)) + " " + noun
 }
 
-// Bytes formats a size in a suitable unit.
+// Bytes formats a size in a suitable unit. humanize.IBytes drops the decimal from 10 upwards, so a database of
+// 10.4 GiB would exceed its limit of 10 GiB with "10 GiB".
 func Bytes(n float64) string {
 	switch {
 	case n >= 1<<30:
@@ -70,6 +71,14 @@ func Bytes(n float64) string {
 		return fmt.Sprintf("%.1f MiB", n/(1<<20))
 	}
 	return fmt.Sprintf("%.0f KiB", n/(1<<10))
+}
+
+// Size is like [Bytes], but exact below 1 KiB, as the size of a key needs to be.
+func Size(n int64) string {
+	if n < 1<<10 {
+		return fmt.Sprintf("%d B", n)
+	}
+	return Bytes(float64(n))
 }
 
 // Percent converts a fraction to a rounded percentage. A fraction below 1 is never rounded up to 100.

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"strings"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -120,8 +120,6 @@ func FailureMessage(err error) string {
 		return ""
 	case errors.Is(err, context.Canceled):
 		return "it was stopped; completed steps were not undone"
-	case len(err.Error()) > maxFailureLength:
-		return strings.ToValidUTF8(err.Error()[:maxFailureLength], "") + "..."
 	}
-	return err.Error()
+	return display.Truncate(err.Error(), maxFailureLength, "...")
 }

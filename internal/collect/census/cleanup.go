@@ -117,7 +117,7 @@ func (o *Objects) advice(kubectl string) (notes []string) {
 	if r := o.OldReleases; r.Secrets > 0 {
 		notes = append(notes, fmt.Sprintf("Old Helm releases use %s in %s. Use helm upgrade --history-max to keep fewer. "+
 			"Only helm rollback needs them. To delete them: %s delete secrets -A -l owner=helm,status=superseded",
-			formatSize(r.Bytes), display.Count(r.Secrets, "Secret"), kubectl))
+			display.Size(r.Bytes), display.Count(r.Secrets, "Secret"), kubectl))
 	}
 	if n := o.Events.Endless; n > 0 {
 		notes = append(notes, fmt.Sprintf("Without a lease, %s will never expire. "+

@@ -11,6 +11,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
@@ -55,7 +56,7 @@ func TestSoakDiff(t *testing.T) {
 	measure("census", func() {
 		got, err := Count(first.File)
 		etcdtest.OK(t, err)
-		t.Logf("%d keys, %s", got.Keys, formatSize(got.Database.Total))
+		t.Logf("%d keys, %s", got.Keys, display.Size(got.Database.Total))
 	})
 	measure("the same keys", func() {
 		if got := differOf(t, first, first).Diff("", false); got.Unchanged != 1_000_000 {

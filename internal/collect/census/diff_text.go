@@ -50,7 +50,7 @@ func (t *textReport) writeDiffBackup(role string, b DiffBackup) {
 	if !b.TakenAt.IsZero() {
 		taken = b.TakenAt.Format(time.RFC3339)
 	}
-	t.line("%s\t%s\t%s\t%s\t%d\t%d\t%s", role, quoteIfNeeded(b.File), b.describeCluster(), taken, b.Revision, b.Keys, formatSize(b.Bytes))
+	t.line("%s\t%s\t%s\t%s\t%d\t%d\t%s", role, quoteIfNeeded(b.File), b.describeCluster(), taken, b.Revision, b.Keys, display.Size(b.Bytes))
 }
 
 // kinds returns the kinds of change that this diff can detect.
@@ -65,9 +65,9 @@ func (t *textReport) writeDiffTotals(r *Diff) {
 	t.line("\nCHANGE\tKEYS\tIN OLD\tIN NEW\t")
 	for _, kind := range r.kinds() {
 		a := r.byKind(kind)
-		t.line("%s\t%d\t%s\t%s\t%s", kind, a.Keys, formatSize(a.OldBytes), formatSize(a.NewBytes), changeMeanings[kind])
+		t.line("%s\t%d\t%s\t%s\t%s", kind, a.Keys, display.Size(a.OldBytes), display.Size(a.NewBytes), changeMeanings[kind])
 	}
-	same := formatSize(r.Old.Bytes - r.total().OldBytes)
+	same := display.Size(r.Old.Bytes - r.total().OldBytes)
 	t.line("unchanged\t%d\t%s\t%s\t", r.Unchanged, same, same)
 
 	if r.Encrypted > 0 {
@@ -131,7 +131,7 @@ func writeKeyDiffs(w *bufio.Writer, keys []KeyDiff) {
 	const row = "%-9s  %-10s  %-10s  %-5s  %-5s  %s\n"
 	fmt.Fprintf(w, "\n"+row, "CHANGE", "IN OLD", "IN NEW", "VALUE", "LEASE", "KEY")
 	for _, k := range keys {
-		before, after, value, lease := formatSize(int64(k.OldBytes)), formatSize(int64(k.NewBytes)), "other", "-"
+		before, after, value, lease := display.Size(int64(k.OldBytes)), display.Size(int64(k.NewBytes)), "other", "-"
 		switch {
 		case k.Change == keyAdded:
 			before, value = "-", "-"

@@ -5,6 +5,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
@@ -24,7 +25,7 @@ func (l *Live) WriteText(w io.Writer) error {
 			l.Seconds, quoteIfNeeded(l.Member), l.To)
 	} else {
 		t.line("%s and %s with %s in %.1f s on %s, after revision %d up to %d",
-			display.Count(int(l.Writes), "write"), display.Count(int(l.Deletions), "deletion"), formatSize(l.Bytes), l.Seconds, quoteIfNeeded(l.Member), l.From, l.To)
+			display.Count(int(l.Writes), "write"), display.Count(int(l.Deletions), "deletion"), display.Size(l.Bytes), l.Seconds, quoteIfNeeded(l.Member), l.From, l.To)
 		t.writeLiveGroups(l)
 		t.writeWriterTable(l.Writers)
 		t.writeHotKeys("KEY WITH MOST BYTES", l.MostBytes)
@@ -39,7 +40,7 @@ func (l *Live) WriteText(w io.Writer) error {
 }
 
 func (t Traffic) rates() string {
-	return fmt.Sprintf("%s\t%s\t%s", formatRate(t.WritesPerSecond), formatRate(t.DeletionsPerSecond), formatSize(int64(t.BytesPerSecond+0.5)))
+	return fmt.Sprintf("%s\t%s\t%s", formatRate(t.WritesPerSecond), formatRate(t.DeletionsPerSecond), display.Size(int64(t.BytesPerSecond+0.5)))
 }
 
 // formatRate formats a per-second rate, with enough precision that a low rate does not appear as zero.
@@ -91,7 +92,7 @@ func (t *textReport) writeWriterTable(writers []Writer) {
 	}
 	t.line("\nPROBABLE WRITER\tWRITES/S\tBYTES/S")
 	for _, w := range writers[:min(len(writers), shortTableRows)] {
-		t.line("%s\t%s\t%s", quoteIfNeeded(w.Name), formatRate(w.WritesPerSecond), formatSize(int64(w.BytesPerSecond+0.5)))
+		t.line("%s\t%s\t%s", quoteIfNeeded(w.Name), formatRate(w.WritesPerSecond), display.Size(int64(w.BytesPerSecond+0.5)))
 	}
 }
 
@@ -134,14 +135,14 @@ func (l *Live) notes() (notes []string) {
 
 // notes describes when the quota will be reached and what that estimate assumes.
 func (f Forecast) notes() (notes []string) {
-	growth := fmt.Sprintf("At this rate, keys and their history grow by about %s an hour", formatSize(int64(f.Growth*3600)))
+	growth := fmt.Sprintf("At this rate, keys and their history grow by about %s an hour", display.Size(int64(f.Growth*3600)))
 	switch {
 	case f.Reached:
 		return []string{"The quota is already reached, so etcd rejects writes: etcd-monitor render runbook EtcdAlarmActive"}
 	case f.Growth == 0:
 		return nil
 	case f.Seconds != nil:
-		notes = append(notes, fmt.Sprintf("%s, and %s reaches its quota of %s in %s (%s are in use).", growth, quoteIfNeeded(f.Member), formatSize(f.Quota), formatRoughDuration(*f.Seconds), formatSize(f.InUse)),
+		notes = append(notes, fmt.Sprintf("%s, and %s reaches its quota of %s in %s (%s are in use).", growth, quoteIfNeeded(f.Member), display.Size(f.Quota), formatRoughDuration(*f.Seconds), display.Size(f.InUse)),
 			"That assumes that nothing is compacted, and that free pages are used first. "+
 				"Regular compactions remove what was overwritten or deleted, so the quota may be reached later or never.")
 	case len(f.Unknown) == 0:
@@ -159,16 +160,8 @@ func (f Forecast) notes() (notes []string) {
 
 // formatRoughDuration formats a duration coarsely, such as "about 3 hours", because a forecast is imprecise.
 func formatRoughDuration(seconds float64) string {
-	const minute, hour, day = 60, 3600, 86400
-	switch {
-	case seconds < 2*minute:
-		return "about " + display.Count(int(seconds), "second")
-	case seconds < 2*hour:
-		return "about " + display.Count(int(seconds/minute), "minute")
-	case seconds < 2*day:
-		return "about " + display.Count(int(seconds/hour), "hour")
-	case seconds < 365*day:
-		return "about " + display.Count(int(seconds/day), "day")
+	if seconds >= 365*24*3600 {
+		return "more than a year"
 	}
-	return "more than a year"
+	return "about " + display.Duration(time.Duration(seconds)*time.Second)
 }

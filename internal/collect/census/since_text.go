@@ -5,15 +5,16 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // formatSizeChange formats a change in bytes with a leading plus or minus sign.
 func formatSizeChange(n int64) string {
 	if n < 0 {
-		return "-" + formatSize(-n)
+		return "-" + display.Size(-n)
 	}
-	return "+" + formatSize(n)
+	return "+" + display.Size(n)
 }
 
 func (t *textReport) writeGrowth(g *Growth) {

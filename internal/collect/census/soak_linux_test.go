@@ -18,6 +18,7 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
@@ -47,7 +48,7 @@ func TestSoakCount(t *testing.T) {
 	got, err := Count(file)
 	etcdtest.OK(t, err)
 	used, peak := cpu(t)-before, peakMemory(t)
-	t.Logf("%d keys, %d old revisions, %s: %s, %s of CPU, at most %d MB of memory", got.Keys, got.OldRevisions, formatSize(got.Database.Total),
+	t.Logf("%d keys, %d old revisions, %s: %s, %s of CPU, at most %d MB of memory", got.Keys, got.OldRevisions, display.Size(got.Database.Total),
 		time.Since(start).Round(time.Second/10), used.Round(time.Second/10), peak>>20)
 	if used > time.Minute || peak > 500_000_000 {
 		t.Error("it takes too much")

@@ -30,7 +30,7 @@ const barWidth = 30
 func (c *Census) WriteText(w io.Writer) error {
 	t := &textReport{fileSize: c.Database.Total}
 	d := c.Database
-	t.line("%s of database at revision %d, %s", formatSize(d.Total), c.Revision, c.TakenAt.Format(time.RFC3339))
+	t.line("%s of database at revision %d, %s", display.Size(d.Total), c.Revision, c.TakenAt.Format(time.RFC3339))
 	t.line("\nUSED FOR\tSIZE\tOF FILE\t")
 	t.line("current values\t%s", t.sizeCells(c.Bytes))
 	t.line("old revisions\t%s", t.sizeCells(c.OldBytes))
@@ -61,14 +61,7 @@ func (t *textReport) line(format string, args ...any) { fmt.Fprintf(t, format+"\
 // sizeCells returns three cells: a size, its percentage of the file, and a bar.
 func (t *textReport) sizeCells(n int64) string {
 	fraction := float64(n) / float64(max(t.fileSize, 1))
-	return fmt.Sprintf("%s\t%.1f %%\t%s", formatSize(n), 100*fraction, strings.Repeat("#", int(fraction*barWidth+0.5)))
-}
-
-func formatSize(n int64) string {
-	if n < 1<<10 {
-		return fmt.Sprintf("%d B", n)
-	}
-	return display.Bytes(float64(n))
+	return fmt.Sprintf("%s\t%.1f %%\t%s", display.Size(n), 100*fraction, strings.Repeat("#", int(fraction*barWidth+0.5)))
 }
 
 // writeKubernetes prints each control plane separately, because resources and namespaces with the same name in
@@ -140,7 +133,7 @@ func (t *textReport) writeNotes(c *Census) {
 		notes = k.advice()
 		if k.Managed > 0 {
 			notes = append(notes, fmt.Sprintf("%s of the object data (%d %%) is managed fields, in which Kubernetes records which client set each field.",
-				formatSize(k.Managed), display.Percent(float64(k.Managed)/float64(k.Bytes))))
+				display.Size(k.Managed), display.Percent(float64(k.Managed)/float64(k.Bytes))))
 		}
 		add(int(k.Encrypted), "object", "Because of encryption, only the key and size are known for %s.")
 	}
@@ -184,7 +177,7 @@ func (t *textReport) writeKeys(heading string, keys []Key) {
 	}
 	t.line("\n%s\tSIZE\tREVISIONS\tWRITES", heading)
 	for _, k := range keys[:min(len(keys), shortTableRows)] {
-		t.line("%s\t%s\t%d\t%d", quoteIfNeeded(k.Key), formatSize(k.Bytes), k.Revisions, k.Writes)
+		t.line("%s\t%s\t%d\t%d", quoteIfNeeded(k.Key), display.Size(k.Bytes), k.Revisions, k.Writes)
 	}
 }
 
@@ -204,11 +197,11 @@ func (d Database) describeGain() string {
 	switch {
 	case shrinks(d.Total, d.Defragmented) && shrinks(d.Defragmented, d.Compacted):
 		return fmt.Sprintf("A defragmentation (ctl defrag) would shrink the file to %s, or to %s after a compaction (ctl compact).",
-			formatSize(d.Defragmented), formatSize(d.Compacted))
+			display.Size(d.Defragmented), display.Size(d.Compacted))
 	case shrinks(d.Total, d.Defragmented):
-		return "A defragmentation (ctl defrag) would shrink the file to " + formatSize(d.Defragmented) + ". A compaction would add little."
+		return "A defragmentation (ctl defrag) would shrink the file to " + display.Size(d.Defragmented) + ". A compaction would add little."
 	case shrinks(d.Total, d.Compacted):
-		return "A defragmentation (ctl defrag) would shrink the file to " + formatSize(d.Compacted) + ", but only after a compaction (ctl compact)."
+		return "A defragmentation (ctl defrag) would shrink the file to " + display.Size(d.Compacted) + ", but only after a compaction (ctl compact)."
 	}
 	return "Neither a compaction nor a defragmentation would free much space."
 }

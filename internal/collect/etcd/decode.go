@@ -7,6 +7,7 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
@@ -74,11 +75,7 @@ func headerProblem(h *pb.ResponseHeader, term uint64) string {
 	return ""
 }
 
-// clip returns a copy of the first n bytes. A substring would keep the whole
-// response in memory.
-func clip(s string, n int) string { return strings.Clone(s[:min(len(s), n)]) }
-
-func version(s string) string { return cluster.SafeLabel(clip(s, maxVersion)) }
+func version(s string) string { return cluster.SafeLabel(display.Truncate(s, maxVersion, "")) }
 
 // upTo returns v if it is between 0 and most. Otherwise it rejects the field.
 func upTo[T int64 | uint64](most, v T, field string, reject func(string)) cluster.Opt[T] {
@@ -158,7 +155,7 @@ func membersOf(r *pb.MemberListResponse, limit int) cluster.MemberList {
 }
 
 func listedMember(m *pb.Member) cluster.ListedMember {
-	lm := cluster.ListedMember{ID: cluster.ID(m.GetID()), Name: clip(m.GetName(), maxName), IsLearner: m.GetIsLearner()}
+	lm := cluster.ListedMember{ID: cluster.ID(m.GetID()), Name: display.Truncate(m.GetName(), maxName, ""), IsLearner: m.GetIsLearner()}
 	lm.ClientURLs, lm.PeerURLs = urlsOf(m.GetClientURLs()), urlsOf(m.GetPeerURLs())
 	return lm
 }

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -39,10 +40,7 @@ func FailureOf(err, conn error, after time.Duration) *cluster.Failure {
 }
 
 func shorten(s string) string {
-	if len(s) > maxText {
-		s = s[:maxText] + "..."
-	}
-	return strings.ToValidUTF8(s, "\uFFFD")
+	return strings.ToValidUTF8(display.Truncate(s, maxText, "..."), "\uFFFD")
 }
 
 // reasonsByText maps etcd's error texts to reasons. The gRPC codes changed between

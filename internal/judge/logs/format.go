@@ -14,12 +14,7 @@ import (
 const maxTextBytes = 256
 
 // truncateText returns a copy of text, truncated to maxTextBytes bytes.
-func truncateText(text []byte) string {
-	if len(text) > maxTextBytes {
-		return string(text[:maxTextBytes]) + "..."
-	}
-	return string(text)
-}
+func truncateText(text []byte) string { return display.Truncate(text, maxTextBytes, "...") }
 
 var lineBreaks = strings.NewReplacer("\n", `\u000a`, "\t", `\u0009`)
 

@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/etcd-monitor/etcd-monitor/api/etcd/v1alpha1"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
@@ -145,9 +146,7 @@ func decimalID(id string) string {
 // setCondition sets a status condition. It keeps the old message if only the measurements in it have changed,
 // because a slow disk would otherwise cause an update in every round.
 func setCondition(list *[]metav1.Condition, c metav1.Condition) {
-	if len(c.Message) > maxMessageBytes {
-		c.Message = strings.ToValidUTF8(c.Message[:maxMessageBytes], "") + "..."
-	}
+	c.Message = display.Truncate(c.Message, maxMessageBytes, "...")
 	if old := meta.FindStatusCondition(*list, c.Type); old != nil && old.Status == c.Status && old.Reason == c.Reason &&
 		measurementPattern.ReplaceAllString(old.Message, "") == measurementPattern.ReplaceAllString(c.Message, "") {
 		c.Message = old.Message

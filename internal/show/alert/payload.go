@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode/utf8"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
@@ -165,11 +165,7 @@ func (a *Alert) copyWithinBudget(from map[string]string, budget *int) map[string
 // the budget.
 func (a *Alert) truncate(s string, budget *int) string {
 	if limit := min(maxValueBytes, *budget); len(s) > limit {
-		a.Cut = true
-		for limit > 0 && !utf8.RuneStart(s[limit]) {
-			limit--
-		}
-		s = strings.Clone(s[:limit]) // so that the long string can be freed
+		s, a.Cut = display.Truncate(s, limit, ""), true
 	}
 	*budget -= len(s)
 	return s

@@ -16,6 +16,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
@@ -62,7 +63,7 @@ func (q *apiRequest) validateParams() error {
 }
 
 // truncate shortens remote input for use in messages.
-func truncate(s string) string { return strings.ToValidUTF8(s[:min(len(s), 64)], "\uFFFD") }
+func truncate(s string) string { return strings.ToValidUTF8(display.Truncate(s, 64, ""), "\uFFFD") }
 
 // stringParam returns a parameter that may be given once; "" if it is missing.
 func (q *apiRequest) stringParam(name string) string {

@@ -42,7 +42,7 @@ var owners = []owner{
 	{library: "go.etcd.io/etcd/etcdutl", packages: "internal/change/ops/snapshot internal/testsupport/etcdtest", instead: "what internal/change/ops offers"},
 	{library: "github.com/prometheus/client_golang", packages: "collector benchmark internal/pushgateway internal/collect/census internal/show/api internal/run/app internal/run/operator", instead: "values that collector exports"},
 	{library: "github.com/prometheus/client_golang/api", packages: "internal/testsupport/grafanatest", instead: "a store.Archive"},
-	{library: "github.com/prometheus/common", packages: "internal/pushgateway internal/alerting/filecheck internal/base/promql internal/promcheck internal/show/api internal/keep/store/prometheus cmd/etcd-monitor cmd/etcd-monitor-operator internal/testsupport/etcdtest internal/testsupport/grafanatest internal/testsupport/alerttest tools/demo tools/mutate", instead: "what internal/config offers"},
+	{library: "github.com/prometheus/common", packages: "internal/pushgateway internal/alerting/filecheck internal/alerting/routing internal/base/promql internal/promcheck internal/show/api internal/keep/store/prometheus cmd/etcd-monitor cmd/etcd-monitor-operator internal/testsupport/etcdtest internal/testsupport/grafanatest internal/testsupport/alerttest tools/demo tools/mutate", instead: "what internal/config offers"},
 	{library: "github.com/prometheus/common/expfmt", packages: "collector internal/testsupport/etcdtest", instead: "what collector exports, or a test"},
 	{library: "github.com/prometheus/client_model", packages: "collector internal/testsupport/etcdtest", instead: "what collector exports, or a test"},
 	{library: "github.com/prometheus/prometheus", packages: "internal/base/promql", instead: "internal/base/promql"},

@@ -7,13 +7,14 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
 
 const (
 	redacted = "[redacted]"
-	// maxQuoteLength is the maximum length of a store's reason, in characters. A denial that names a role, a key and
+	// maxQuoteLength is the maximum length of a store's reason, in bytes. A denial that names a role, a key and
 	// a policy needs about half of it.
 	maxQuoteLength = 1000
 	// minDistinctLength is the length from which a secret does not occur in other words by chance.
@@ -42,10 +43,7 @@ func quoteResponse(r minio.ErrorResponse, secrets []string) string {
 	text = signingData.ReplaceAllString(text, redacted)
 
 	text = strings.Join(strings.Fields(text), " ")
-	if characters := []rune(text); len(characters) > maxQuoteLength {
-		text = string(characters[:maxQuoteLength]) + "..."
-	}
-	return textfile.Visible(text)
+	return textfile.Visible(display.Truncate(text, maxQuoteLength, "..."))
 }
 
 // redact removes a secret from text, both as it is and as it appears in a URL.

@@ -174,7 +174,7 @@ func (m Model) Screen(width, height int) []Line {
 	lines = append(lines, Line{Text: keys + m.Now.Format("   15:04:05")})
 
 	for i := range lines {
-		lines[i].Text = truncate(textfile.Visible(lines[i].Text), width)
+		lines[i].Text = fmt.Sprintf("%.*s", max(width, 0), textfile.Visible(lines[i].Text))
 	}
 	return lines[max(len(lines)-max(height, 0), 0):]
 }
@@ -307,9 +307,4 @@ func wrap(text string, width int) []Line {
 		line += word
 	}
 	return append(lines, Line{Text: line})
-}
-
-func truncate(s string, width int) string {
-	r := []rune(s)
-	return string(r[:min(len(r), max(width, 0))])
 }
