@@ -3,15 +3,16 @@ package collector
 // This file is a faster replacement for expfmt's text encoders. TestEncoderMatchesExpfmt checks that the output
 // is identical.
 //
-// With expfmt, a scrape of 1,002 simulated members takes 15 % more CPU time (0.86 s instead of
-// 0.74 s; 23 % more on a busier machine) and the exporter uses 15 % more memory, even when encoding
-// one cluster at a time. With three real members, it takes 4 % more CPU time (9.3 ms instead of
-// 8.9 ms).
+// It exists for the peak memory of a large fleet. A process that holds only the views of 1,002 members, in 37 MiB,
+// reaches these figures in six scrapes of 17.6 MB each, with OpenMetrics and gzip:
 //
-// These figures are mean process CPU times on two shared cores of a 2 GHz Xeon. Both builds
-// monitored the same members and were scraped alternately, using OpenMetrics and gzip. The large
-// fleet was scraped 24 times, with --metrics-interval=60s to minimise background work. The three
-// members were scraped 800 times.
+//	                                Peak resident   CPU for a scrape
+//	this encoder                    74 MiB          0.18 s
+//	this encoder, without slabs     86 MiB          0.22 s
+//	expfmt                          95 MiB          0.25 s
+//	expfmt, without slabs           99 MiB          0.29 s
+//
+// They are medians of three runs on two shared cores. Both encoders were given one cluster at a time.
 
 import (
 	"bytes"

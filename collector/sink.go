@@ -25,7 +25,7 @@ type sink struct {
 	probes       *Probes // latency probe results (optional)
 
 	// A scrape of a hundred members produces thousands of series, each made of many small objects. These slabs
-	// allocate the objects in bulk.
+	// allocate the objects in bulk, which lowers the peak memory: see encode.go.
 	series     slab[series]
 	pairs      slab[dto.LabelPair]
 	labels     slab[*dto.LabelPair]
