@@ -50,7 +50,7 @@ func TestManualExitCodesMatchProgram(t *testing.T) {
 	}
 
 	manualSays(t, "ctl.md", fmt.Sprintf("`false` with exit code %d", ctl.ExitNotSwapped))
-	manualSays(t, "ctl.md", fmt.Sprintf("| %d | `snapshot save` | The backup was saved, but not tested.", ctl.ExitUntested))
+	manualSays(t, "ctl.md", fmt.Sprintf("| %d | `snapshot save` | The backup was saved, but is [doubtful]", ctl.ExitUntested))
 	manualSays(t, "benchmarking.md", fmt.Sprintf("| worse | %d |", exitSLOMissed))
 }
 

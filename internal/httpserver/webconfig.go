@@ -43,6 +43,11 @@ func (f *configFile) read() (*web.Config, error) {
 		return f.config, nil
 	}
 
+	// The toolkit's parser gives no position for most syntax errors.
+	if _, err := config.ParseYAMLDocuments(text, 1); err != nil {
+		line, column, message := config.DescribeYAMLError(text, err)
+		return nil, fmt.Errorf("web configuration %s: line %d, column %d: %s", f.path, line, column, message)
+	}
 	if err := config.CheckExpansion(text); err != nil {
 		return nil, fmt.Errorf("web configuration %s: %w", f.path, err)
 	}

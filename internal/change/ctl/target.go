@@ -18,6 +18,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/local"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
@@ -384,7 +385,8 @@ func (t *target) open(ctx context.Context) (*ops.Cluster, ops.Facts, error) {
 		by = u.Username
 	}
 	c, err := ops.Open(ops.Options{
-		Cluster: settings, By: by, Printed: t.connection(settings), TrustedMember: t.trustedMember, Local: t.localMembers[settings.Name],
+		Cluster: settings, By: by, Printed: t.connection(settings), TrustedMember: t.trustedMember,
+		Local: t.localMembers[settings.Name], FreeSpace: local.FreeSpace,
 	})
 	if err != nil {
 		return nil, ops.Facts{}, err

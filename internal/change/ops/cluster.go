@@ -19,7 +19,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
-	"github.com/etcd-monitor/etcd-monitor/internal/collect/local"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/look"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/membermetrics"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
@@ -49,6 +48,8 @@ type Options struct {
 	Printed       config.Connection
 	TrustedMember string
 	Local         *host.Member
+	// FreeSpace measures the disk of Local, and must be set with it.
+	FreeSpace func(*host.Member) cluster.Opt[int64]
 }
 
 // Cluster is a cluster that operations can change. It is safe for concurrent use.
@@ -123,7 +124,7 @@ func (c *Cluster) factsOf(ctx context.Context, v cluster.Verdict) Facts {
 	f := Facts{Verdict: v, Digests: c.looker.Digests(ctx, membermetrics.Want{MaxAge: maxMetricsAge})}
 	f.Now, f.Quotas = time.Now(), c.looker.Metrics.Quotas(v.Members, c.opts.Cluster.QuotaBytes)
 	if f.Local = c.opts.Local; f.Local != nil {
-		f.LocalFree = local.FreeSpace(f.Local)
+		f.LocalFree = c.opts.FreeSpace(f.Local)
 	}
 	f.Findings = c.looker.Observer.Mark().At(f.Now).Findings
 	f.Connection, f.Printed, f.TrustedMember, f.Endpoints = c.opts.Cluster, c.opts.Printed, c.opts.TrustedMember, map[cluster.ID]string{}

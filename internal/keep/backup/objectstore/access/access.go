@@ -6,12 +6,13 @@
 // of a program.
 //
 // The AWS SDK sends the requests for roles and SSO logins, and minio-go sends those for the role of
-// a container or machine. Neither library chooses where the keys come from, so we must add new AWS
-// settings ourselves.
+// a container or machine. The choice of the source is ours, because both libraries were tried:
 //
-// minio-go ignores roles and endpoints, sends unsigned requests if it finds no keys, and quotes the file in errors.
-// The SDK's config package (v1.33.9) skips malformed lines, finds no keys in files with a byte-order mark, runs
-// credential_process in a shell, leaks secrets into errors and falls back to the metadata service.
+//   - With the SDK's config package (v1.33.9) linked, three members on 32 processors take 50.5 to 51.3 MB of
+//     resident memory. The limit is 50 MB.
+//   - minio-go's reader of the files (v7.4.1) cuts a secret key at "#", returns empty keys for a role or for names in
+//     upper case, and quotes a malformed line with its secret. It cannot run a credential_process that is quoted or
+//     has no arguments.
 package access
 
 import (
