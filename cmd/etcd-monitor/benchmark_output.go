@@ -134,8 +134,10 @@ func (f *benchmarkFlags) checkOutput() error {
 
 	// With --output=/dev/stdout >>log, writing the report would empty the log.
 	file, _ := os.Stat(f.output)
-	if stdout, err := os.Stdout.Stat(); err == nil && stdout.Mode().IsRegular() && os.SameFile(file, stdout) {
-		return outputError(fmt.Errorf("%s is the standard output: use --format=json instead", f.output))
+	for _, stream := range []*os.File{os.Stdout, os.Stderr} {
+		if log, err := stream.Stat(); err == nil && log.Mode().IsRegular() && os.SameFile(file, log) {
+			return outputError(fmt.Errorf("%s is the standard output or error: use --format=json instead", f.output))
+		}
 	}
 	return outputError(disk.CheckWritable(f.output))
 }

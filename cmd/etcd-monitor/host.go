@@ -141,7 +141,7 @@ func (h *localCluster) askUnlistedPeers(ctx context.Context, c config.Cluster, v
 		return nil
 	}
 
-	peers := h.Host.UnlistedPeers(v.List)
+	peers := h.UnlistedPeers(v.List)
 	if err := observe.AskUnlistedPeers(ctx, c, peers); err != nil {
 		h.note("The peers in --initial-cluster that the member list lacks were not checked: " + err.Error() + ".")
 		return peers

@@ -27,14 +27,14 @@ func TestReleasedNamesStayOrHaveUpgradeStep(t *testing.T) {
 	released := strings.Split(strings.TrimSpace(fileText(t, releasedNamesFile)), "\n")
 	steps := upgradeStepsSince(t, released[0], fileText(t, repo+"/CHANGELOG.md"))
 	for _, name := range lostNames(released[1:], current, steps) {
-		t.Errorf("%s is gone: bring it back, or name `%s` under Upgrade steps in CHANGELOG.md", name, lastWord(name))
+		t.Errorf("%s is gone: bring it back, or add \"Replace `%s` with …\" or \"Remove …\" to the Upgrade steps in CHANGELOG.md", name, lastWord(name))
 	}
 }
 
 func TestOnlyAnUpgradeStepExcusesLostName(t *testing.T) {
-	const changelog = "## Unreleased\n\n* [CHANGE] Remove `--yes`.\n\n### Upgrade steps\n\n* Replace `--keep=N` with `--yes-please`.\n" +
+	const changelog = "## Unreleased\n\n* [CHANGE] Remove `--yes`.\n\n### Upgrade steps\n\n* Pass `--yes`. Replace the flags `--keep=N` and `--force` with `--yes`.\n" +
 		"\n## 1.0.0\n\n### Upgrade steps\n\n* Remove `old.key`.\n"
-	released := []string{"flag ctl --yes", "flag ctl --keep", "key old.key", "key kept"}
+	released := []string{"flag ctl --yes", "flag ctl --keep", "flag ctl --force", "key old.key", "key kept"}
 
 	lost := lostNames(released, []string{"key kept"}, upgradeStepsSince(t, "## 1.0.0", changelog))
 	if want := []string{"flag ctl --yes", "key old.key"}; !slices.Equal(lost, want) {
@@ -42,8 +42,11 @@ func TestOnlyAnUpgradeStepExcusesLostName(t *testing.T) {
 	}
 }
 
+// removal matches what a step tells users to give up, and not the replacement that it recommends.
+var removal = regexp.MustCompile("(?i)\\b(?:remove|replace|rename|drop|instead of) [^`.\n]*(?:`[^`\n]+`(?:, | and | or )?)+")
+
 func lostNames(released, current []string, steps string) []string {
-	excused := wordsInCode(steps)
+	excused := wordsInCode(strings.Join(removal.FindAllString(steps, -1), "\n"))
 	return slices.DeleteFunc(slices.Clone(released), func(name string) bool {
 		return slices.Contains(current, name) || excused[lastWord(name)]
 	})
@@ -77,7 +80,7 @@ func shownInManual(t *testing.T, names []string) []string {
 		manual.WriteString(fileText(t, page))
 	}
 
-	shown := wordsInCode(manual.String())
+	shown := wordsInCode(strings.NewReplacer(".", " ", "[]", "").Replace(manual.String())) // Fields are shown as paths.
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
 		kind, _, _ := strings.Cut(name, " ")
 		return slices.Contains([]string{"record", "pushed", "output"}, kind) && !shown[lastWord(name)]
@@ -89,16 +92,12 @@ var (
 	wordInCode     = regexp.MustCompile(`(?:[\w./:-]|\[\]|\{\w+\})+`)
 )
 
-// wordsInCode returns the words in the code spans and blocks of Markdown, and the parts of those with dots.
+// wordsInCode returns the words in the code spans and blocks of Markdown.
 func wordsInCode(markdown string) map[string]bool {
 	words := map[string]bool{}
 	for _, code := range codeInMarkdown.FindAllString(markdown, -1) {
 		for _, word := range wordInCode.FindAllString(code, -1) {
-			word = strings.TrimSuffix(word, ":")
-			words[word] = true
-			for part := range strings.SplitSeq(word, ".") {
-				words[strings.TrimSuffix(part, "[]")] = true
-			}
+			words[strings.TrimSuffix(word, ":")] = true
 		}
 	}
 	return words

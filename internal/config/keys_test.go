@@ -380,6 +380,7 @@ func TestUnknownKeyErrorSuggestsSimilarKey(t *testing.T) {
 		"etcd: {auth: {user: x}}":              `unknown key (did you mean "username"?)`,
 		"clusters: [{password_file: x}]":       `unknown key (did you mean "auth.password_file"?)`,
 		"monitoring: {max_latency_ms: 1}":      `unknown key (did you mean "thresholds.max_latency_ms"?)`,
+		"api: {auth: {jwt: {leeway: 1s}}}":     `unknown key (did you mean "api.auth.leeway"?)`,
 		"<<: {a: b}":                           `unknown key`,
 		strings.Repeat("k", 5000) + ": 1":      `unknown key`,
 		"\"etcd\\nprod: bad\": 1":              `monitor.yml:1:1: "etcd\nprod: bad": unknown key`,

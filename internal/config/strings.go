@@ -97,6 +97,10 @@ func (d *document) suggestKey(name string, s *node) string {
 		}
 	}
 
+	// A key in a subsection is hardly meant for another part of the file.
+	section, subsection, _ := strings.Cut(prefix, ".")
+	isNested := subsection != ""
+
 	elsewhere := ""
 	for _, k := range keys {
 		if !strings.HasSuffix(k.path, "."+name) {
@@ -105,7 +109,9 @@ func (d *document) suggestKey(name string, s *node) string {
 		if below, ok := strings.CutPrefix(k.path, prefix); ok {
 			return below
 		}
-		elsewhere = cmp.Or(elsewhere, k.path)
+		if !isNested || strings.HasPrefix(k.path, section+".") {
+			elsewhere = cmp.Or(elsewhere, k.path)
+		}
 	}
 
 	if similar := ClosestMatch(name, s.childNames); similar != "" {

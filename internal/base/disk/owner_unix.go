@@ -11,7 +11,16 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// keepAccess gives a draft the owner, group and mode of the file at path, if there is one.
+// Bits of a file's mode.
+const (
+	ownerReadsAndWrites = 0o600
+	groupReads          = 0o040
+	othersRead          = 0o004
+	othersMayAccess     = 0o007
+	everyoneReads       = groupReads | othersRead
+)
+
+// keepAccess gives a draft the owner, group, ACL and mode of the file at path, if there is one.
 func keepAccess(draft *os.File, path string, secret bool) error {
 	dir := filepath.Dir(path)
 	var old unix.Stat_t
@@ -25,16 +34,17 @@ func keepAccess(draft *os.File, path string, secret bool) error {
 
 	mode := fs.FileMode(old.Mode).Perm()
 	switch {
-	case secret && mode&0o007 == 0: // Its group may have been given access on purpose.
-		mode &= 0o640
+	case secret && mode&othersMayAccess == 0: // Its group may have been given access on purpose.
+		mode &= ownerReadsAndWrites | groupReads
 	case secret:
-		mode &= 0o600
+		mode &= ownerReadsAndWrites
 	}
 
-	var err error
 	isOurs := int(old.Uid) == os.Geteuid()
+	onlyWeRead := isOurs && mode&groupReads == 0
+	var err error
 	switch {
-	case isOurs && secret && mode&0o040 == 0:
+	case secret && onlyWeRead:
 		err = giveToOwnerOf(dir, draft)
 	case isOurs && !secret:
 		err = chown(draft, old)
@@ -43,19 +53,33 @@ func keepAccess(draft *os.File, path string, secret bool) error {
 	}
 
 	// Colleagues may replace each other's files as long as nobody loses the right to read them.
-	sameReaders := mode&0o044 == 0o044 || (isOurs && !secret && mode&0o040 == 0)
+	sameReaders := mode&everyoneReads == everyoneReads || (onlyWeRead && !secret)
 	if err != nil && sameReaders {
-		mode, err = mode&0o644, nil
+		mode, err = mode&(ownerReadsAndWrites|everyoneReads), nil
 	}
 	if err != nil {
 		return err
 	}
 
+	if err := copyACL(draft, path); err != nil {
+		return err
+	}
 	// A file system on which all files have the same mode may refuse to set it.
 	if now, err := draft.Stat(); err != nil || now.Mode().Perm() == mode {
 		return err
 	}
 	return draft.Chmod(mode)
+}
+
+// copyACL copies a POSIX ACL, if the file has one. Its mode then shows the ACL's mask in place of the group's
+// rights, so the mode alone would open the file to the group, and close it to those whom the ACL names.
+func copyACL(draft *os.File, path string) error {
+	const attribute = "system.posix_acl_access"
+	acl := make([]byte, 64<<10)
+	if size, err := unix.Lgetxattr(path, attribute, acl); err == nil {
+		return unix.Fsetxattr(int(draft.Fd()), attribute, acl[:size], 0)
+	}
+	return nil
 }
 
 // giveToOwnerOf lets root write a secret for the user who was given its directory.

@@ -118,6 +118,9 @@ func (b *batch) read() ([]BatchLine, error) {
 	if err == nil {
 		text, err = textfile.Text(text)
 	}
+	if err == nil && bytes.ContainsRune(text, 0) {
+		err = errors.New("no argument can contain a NUL byte: save the file as UTF-8")
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}

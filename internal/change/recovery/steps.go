@@ -28,7 +28,7 @@ func (p *planner) addSteps() {
 		return
 	}
 
-	if !p.Facts.HasQuorum.OK || p.Facts.Verdict.QuorumIsInferred() {
+	if !p.Facts.HasQuorum.OK || p.Facts.QuorumIsInferred() {
 		p.addStep("you: confirm the loss of the quorum", fmt.Sprintf("Make sure that the quorum is lost: "+
 			"this cannot be confirmed from here (%s). If the cluster works, the following steps destroy data.",
 			cmp.Or(p.Facts.QuorumUnknown, cluster.UnknownUnconfigured)))

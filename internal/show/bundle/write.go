@@ -35,7 +35,7 @@ func Write(dir string, files []File) error {
 
 	err = disk.Replace(root, all)
 	if errors.Is(err, disk.ErrReadersLost) {
-		return fmt.Errorf("%w, so its readers would lose it: render as its owner or, "+
+		return fmt.Errorf("%w, so its readers would lose it: render as root, or as its owner and a member of its group, or, "+
 			"if it is a secret, put that into a file of its own and use the _file form of its key", err)
 	}
 	return err

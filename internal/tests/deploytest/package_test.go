@@ -91,24 +91,30 @@ func TestReleaseDebInstallsUpgradesAndUninstalls(t *testing.T) {
 
 func TestReleaseDebRestartsOnlyWithAcceptedConfiguration(t *testing.T) {
 	s := startServer(t, map[string]string{})
-	s.sh("dpkg --install /srv/etcd-monitor.deb && systemctl enable --now etcd-monitor && cp /etc/etcd-monitor/etcd-monitor.yml /srv/good.yml")
+	s.sh("dpkg --install /srv/etcd-monitor.deb && systemctl enable --now etcd-monitor etcd-backup.timer && cp /etc/etcd-monitor/etcd-monitor.yml /srv/good.yml")
 	const dropIn = "/etc/systemd/system/etcd-monitor.service.d/override.conf"
+	s.seesQuorum("default")
 
 	for _, c := range []struct{ change, rejected string }{
 		{change: "echo 'removed_key: 1' >>/etc/etcd-monitor/etcd-monitor.yml", rejected: "removed_key"},
+		{change: "echo 'removed_key: 1' >>/etc/etcd-monitor/etcd-monitor.yml", rejected: "BACKUPS"},
+		{change: `printf '[Service]\nExecStart=\nExecStart=/usr/bin/env etcd-monitor $ARGS\n' >` + dropIn, rejected: "cannot be checked"},
+		{change: `printf '[Service]\nWorkingDirectory=/srv\nEnvironment=ARGS=--config.file=good.yml\n' >` + dropIn},
 		{change: "echo 'ARGS=--endpoints=127.0.0.1:2379 --removed-flag' >/etc/default/etcd-monitor", rejected: "--removed-flag"},
 		{change: `printf '[Service]\nExecStart=\nExecStart=/usr/bin/etcd-monitor $ARGS --removed-flag\n' >` + dropIn, rejected: "--removed-flag"},
 		{change: `printf '[Service]\nEnvironment="A=b c" ETCD_MONITOR_LOG_LEVEL=loud\n' >` + dropIn, rejected: "loud"},
-		{change: `echo "ARGS=serve --endpoints=127.0.0.1:2379 --web.listen-address=[::1]:8081" >/etc/default/etcd-monitor`},
+		{change: `echo "ARGS=serve --endpoints=127.0.0.1:2379" >/etc/default/etcd-monitor`},
 		{change: `printf '[Service]\nLoadCredential=c.yml:/srv/good.yml\nExecStart=\nExecStart=/usr/bin/etcd-monitor --config.file=%%d/c.yml\n' >` + dropIn +
 			" && systemctl daemon-reload && systemctl restart etcd-monitor"},
 		{change: "echo 'ARGS=' >/etc/default/etcd-monitor"},
 	} {
 		s.sh("mkdir -p $(dirname " + dropIn + ") && " + c.change)
+		s.seesQuorum("default")
 		before := s.sh("systemctl show --property=MainPID etcd-monitor")
-		out := s.sh("dpkg --install --force-confold /srv/etcd-monitor.deb </dev/null 2>&1 && systemctl is-active etcd-monitor")
+		out := s.sh("dpkg --install --force-confold /srv/etcd-monitor.deb </dev/null 2>&1")
 
 		restarted := s.sh("systemctl show --property=MainPID etcd-monitor") != before
+		s.seesQuorum("default")
 		if restarted != (c.rejected == "") || !strings.Contains(out, c.rejected) || strings.Contains(out, "KEEPS RUNNING") == restarted {
 			t.Errorf("after %s, restarted: %v\n%s", c.change, restarted, out)
 		}

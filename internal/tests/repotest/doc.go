@@ -1,3 +1,3 @@
 // Package repotest tests the repository as a whole: which package may import which, the links in the
-// documents, the packaging, and compatibility with released versions. It contains only tests.
+// documents, the packaging, and the CRDs. It contains only tests.
 package repotest
