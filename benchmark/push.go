@@ -13,28 +13,18 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/pushgateway"
 )
 
-// Gateway is a Pushgateway and its credentials.
+// Gateway is the Pushgateway that receives the results.
 type Gateway struct {
-	URL, Job                  string
-	Username, PasswordFile    string
-	CAFile, CertFile, KeyFile string
-	InsecureSkipVerify        bool
-	// Timeout is the timeout for each push. If it is zero or negative, the default of 10s is used.
-	Timeout time.Duration
+	pushgateway.Gateway
 	// Interval is the expected time between runs, or 0 if they are not scheduled. An alert uses it to
 	// detect missing runs.
 	Interval time.Duration
-	// Naming provides the labels that identify a cluster's results. If it is nil, only the cluster
-	// label is used.
-	Naming *config.Naming
 }
 
 // GatewayOf returns the Pushgateway from a configuration.
 func GatewayOf(p config.Pushgateway) Gateway {
-	return Gateway{
-		URL: p.URL, Job: p.Job, Username: p.Username, PasswordFile: p.PasswordFile,
-		CAFile: p.CAFile, CertFile: p.CertFile, KeyFile: p.KeyFile, InsecureSkipVerify: p.InsecureSkipVerify,
-	}
+	p.Job = cmp.Or(p.Job, DefaultJob)
+	return Gateway{Gateway: pushgateway.FromConfig(p)}
 }
 
 // DefaultJob is the default job label of the pushed results.
@@ -53,10 +43,10 @@ const (
 // missing outcome is pushed as OutcomeFailed.
 func (g Gateway) Push(ctx context.Context, r Report, success bool) error {
 	r.Outcome = r.pushedOutcome(success)
-	gateway, group := g.pushgateway(), pushgateway.Group{Cluster: r.Cluster, Type: r.Type}
+	group := pushgateway.Group{Cluster: r.Cluster, Type: r.Type}
 	metrics := outcomeMetrics(r.Outcome, time.Now(), g.Interval)
 
-	send := gateway.Add
+	send := g.Add
 	if !r.Outcome.incomplete() {
 		results, err := g.replacementMetrics(ctx, r, metrics)
 		metrics = results
@@ -64,7 +54,7 @@ func (g Gateway) Push(ctx context.Context, r Report, success bool) error {
 		// Push the results even if the previous metrics could not be read from the Pushgateway. If the run
 		// also failed, use Add instead of Replace, so that the last-success timestamp is not lost.
 		if err == nil || r.Outcome.Successful() {
-			send = gateway.Replace
+			send = g.Replace
 		}
 	}
 
@@ -101,7 +91,7 @@ func (g Gateway) replacementMetrics(ctx context.Context, r Report, outcome []met
 	}
 
 	group := pushgateway.Group{Cluster: r.Cluster, Type: r.Type}
-	previous, err := g.pushgateway().Gauges(ctx, group, intervalMetric, lastSuccessMetric, sloMetMetric, sloTargetMetric)
+	previous, err := g.Gauges(ctx, group, intervalMetric, lastSuccessMetric, sloMetMetric, sloTargetMetric)
 	if err != nil {
 		return metrics, err
 	}
@@ -123,32 +113,6 @@ func (g Gateway) replacementMetrics(ctx context.Context, r Report, outcome []met
 		}
 	}
 	return metrics, nil
-}
-
-// Destination returns the Pushgateway URL and grouping labels for the given cluster and benchmark
-// type.
-func (g Gateway) Destination(cluster, kind string) string {
-	return g.pushgateway().Destination(pushgateway.Group{Cluster: cluster, Type: kind})
-}
-
-// PushOther pushes metrics other than benchmark results, replacing those previously pushed for the
-// cluster. Set g.Job to a different job from the one used for benchmarks.
-func (g Gateway) PushOther(ctx context.Context, cluster string, metrics prometheus.Gatherer) error {
-	return g.pushgateway().Replace(ctx, pushgateway.Group{Cluster: cluster}, metrics)
-}
-
-// Delete removes the results for the given cluster and benchmark type from the Pushgateway, which
-// never expires metrics by itself.
-func (g Gateway) Delete(ctx context.Context, cluster, kind string) error {
-	return g.pushgateway().Delete(ctx, pushgateway.Group{Cluster: cluster, Type: kind})
-}
-
-func (g Gateway) pushgateway() pushgateway.Gateway {
-	return pushgateway.Gateway{
-		URL: g.URL, Job: cmp.Or(g.Job, DefaultJob), Username: g.Username, PasswordFile: g.PasswordFile,
-		CAFile: g.CAFile, CertFile: g.CertFile, KeyFile: g.KeyFile, InsecureSkipVerify: g.InsecureSkipVerify, Timeout: g.Timeout,
-		Naming: g.Naming,
-	}
 }
 
 // metric is one of the pushed metrics. All are gauges, because they describe

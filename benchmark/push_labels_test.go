@@ -8,6 +8,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/pushgateway"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
@@ -44,7 +45,7 @@ func TestTwoSitesShareAPushgateway(t *testing.T) {
 		t.Errorf("want %s and %s in:\n%s", paris, york, got)
 	}
 
-	etcdtest.OK(t, at("eu/paris", 0).Delete(t.Context(), report.Cluster, report.Type))
+	etcdtest.OK(t, at("eu/paris", 0).Delete(t.Context(), pushgateway.Group{Cluster: report.Cluster, Type: report.Type}))
 	etcdtest.Eventually(t, time.Minute, "the results of only one site to be deleted", func() bool {
 		got := read("/metrics")
 		return !strings.Contains(got, "paris") && strings.Contains(got, york)

@@ -17,6 +17,8 @@ import (
 
 	promconfig "github.com/prometheus/common/config"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/pushgateway"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
@@ -58,7 +60,7 @@ func gateway(t *testing.T) (g Gateway, read func(path string) string) {
 	addr, err := freeport.Addr()
 	etcdtest.OK(t, err)
 	startTool(t, "pushgateway", "--web.listen-address="+addr, "--web.config.file="+web, "--log.level=error")
-	g = Gateway{URL: "https://" + addr, Username: "bench", PasswordFile: password, CAFile: ca.File}
+	g = GatewayOf(config.Pushgateway{URL: "https://" + addr, Username: "bench", PasswordFile: password, CAFile: ca.File})
 	client, err := promconfig.NewClientFromConfig(promconfig.HTTPClientConfig{
 		BasicAuth: &promconfig.BasicAuth{Username: g.Username, PasswordFile: g.PasswordFile},
 		TLSConfig: promconfig.TLSConfig{CAFile: g.CAFile, CertFile: g.CertFile, KeyFile: g.KeyFile},
@@ -149,7 +151,7 @@ func TestGatewayPushesAndDeletesResults(t *testing.T) {
 	other := r
 	other.Type = Read
 	etcdtest.OK(t, g.Push(t.Context(), other, true))
-	etcdtest.OK(t, g.Delete(t.Context(), r.Cluster, r.Type))
+	etcdtest.OK(t, g.Delete(t.Context(), pushgateway.Group{Cluster: r.Cluster, Type: r.Type}))
 	etcdtest.OK(t, g.Push(t.Context(), Report{Cluster: "next", Type: r.Type}, true)) // deletions are queued, and a push waits for them
 	metrics = read("/metrics")
 	has("after the deletion", false, `etcd_monitor_benchmark_throughput_ops_per_second{`+labels+`} 1234`)
@@ -189,7 +191,7 @@ func TestGatewayPushesAndDeletesResults(t *testing.T) {
 	}
 	interrupted, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := wrong.Delete(interrupted, r.Cluster, r.Type); !errors.Is(err, context.Canceled) {
+	if err := wrong.Delete(interrupted, pushgateway.Group{Cluster: r.Cluster, Type: r.Type}); !errors.Is(err, context.Canceled) {
 		t.Errorf("an interrupt does not end a deletion: %v", err)
 	}
 }
@@ -212,7 +214,7 @@ func TestPrometheusScrapesResults(t *testing.T) {
 	listen, err := freeport.Addr()
 	etcdtest.OK(t, err)
 	startTool(t, "prometheus", "--config.file="+file, "--storage.tsdb.path="+filepath.Join(dir, "data"), "--web.listen-address="+listen, "--log.level=error")
-	g := Gateway{URL: "http://" + addr, Interval: time.Hour}
+	g := Gateway{Gateway: pushgateway.Gateway{URL: "http://" + addr, Job: DefaultJob}, Interval: time.Hour}
 	etcdtest.Eventually(t, time.Minute, "the push to succeed", func() bool { return g.Push(t.Context(), sampleReport(), true) == nil })
 	query := func(expr string) string {
 		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+listen+"/api/v1/query?query="+url.QueryEscape(expr), nil)
@@ -238,8 +240,8 @@ func TestPrometheusScrapesResults(t *testing.T) {
 // TestGatewayErrorsHidePassword: no error reveals a password in the URL.
 func TestGatewayErrorsHidePassword(t *testing.T) {
 	for _, url := range []string{"http://u:s3cret@127.0.0.1:1", "u:s3cret@127.0.0.1:1", "http://u:s3cret@127.0.0.1:port"} {
-		g := Gateway{URL: url}
-		for _, err := range []error{g.Push(t.Context(), Report{}, true), g.Delete(t.Context(), "prod", Write)} {
+		g := GatewayOf(config.Pushgateway{URL: url})
+		for _, err := range []error{g.Push(t.Context(), Report{}, true), g.Delete(t.Context(), pushgateway.Group{Cluster: "prod", Type: Write})} {
 			if err == nil || strings.Contains(err.Error(), "s3cret") || !strings.Contains(err.Error(), "pushgateway") {
 				t.Errorf("%s: %v", url, err)
 			}

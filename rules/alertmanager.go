@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"github.com/etcd-monitor/etcd-monitor/internal/alerting/filecheck"
 	"github.com/etcd-monitor/etcd-monitor/internal/alerting/routing"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -30,10 +29,3 @@ func Templates() (map[string][]byte, error) { return routing.Templates(files) }
 func RenderTemplates(site promql.Site) (map[string][]byte, error) {
 	return routing.RenderTemplates(files, site)
 }
-
-// CheckAlertmanager checks an Alertmanager configuration for problems, including missing secret files and
-// failing templates. It reads the files that the configuration refers to, so run it on Alertmanager's host.
-func CheckAlertmanager(file string) error { return filecheck.Alertmanager(file) }
-
-// SlackWarnings reports `channel` settings that Slack ignores if the webhook belongs to a Slack app.
-func SlackWarnings(file string) error { return filecheck.SlackWarnings(file) }

@@ -26,9 +26,6 @@ const (
 // Names lists the rule files.
 var Names = rulefile.Names
 
-// RunbookBaseURL is the default prefix of the runbook links in the rules.
-const RunbookBaseURL = rulefile.RunbookBaseURL
-
 // WatchdogAlert is the name of the dead man's switch, the only alert of severity none that may have a receiver.
 const WatchdogAlert = rulefile.WatchdogAlert
 
@@ -48,9 +45,6 @@ func ParseQuotas(values []string) (Quotas, error) { return rulefile.ParseQuotas(
 // FileName returns the conventional file name for a rule set, or "" if the set is unknown.
 func FileName(name string) string { return rulefile.FileName(name) }
 
-// Rules returns a rule file for Prometheus, with the default labels.
-func Rules(name string, l Links) ([]byte, error) { return Render(name, Options{Links: l}) }
-
 // Render returns a rule file for Prometheus.
 func Render(name string, o Options) ([]byte, error) { return rulefile.Render(files, name, o) }
 
@@ -58,33 +52,18 @@ func Render(name string, o Options) ([]byte, error) { return rulefile.Render(fil
 func Form(name string) ([]byte, error) { return rulefile.Form(files, name) }
 
 // Manifest is the metadata of a Kubernetes object.
-type Manifest struct {
-	Name      string // defaults to etcd-monitor, etcd-monitor-native or etcd-monitor-apiserver
-	Namespace string // omitted if empty
-	Labels    map[string]string
-}
+type Manifest rulefile.Manifest
 
-// PrometheusRule wraps a rule file in a PrometheusRule object for the Prometheus Operator. The file's content
-// is unchanged apart from indentation, so Prometheus gets the same rules in either form.
-func PrometheusRule(name string, l Links, m Manifest) ([]byte, error) {
-	return m.Render(name, Options{Links: l})
-}
-
-// Render is like PrometheusRule, but accepts all options. If the rules are too large for kubectl
-// apply, it returns them as several objects.
+// Render wraps a rule file in a PrometheusRule object for the Prometheus Operator, and changes only its
+// indentation. If the rules are too large for kubectl apply, it returns them as several objects.
 func (m Manifest) Render(name string, o Options) ([]byte, error) {
 	return rulefile.Manifest(m).Render(files, name, o)
 }
 
 // CheckRules checks a rule file, or the PrometheusRule objects in a manifest file, for problems that promtool
-// does not find. metric reports whether a given etcd_monitor_* metric exists.
-func CheckRules(file string, metric func(name string) bool) error {
-	_, err := CheckRulesWithWarnings(file, metric)
-	return err
-}
-
-// CheckRulesWithWarnings is like [CheckRules], but also returns warnings about templates that may not expand.
-func CheckRulesWithWarnings(file string, metric func(name string) bool) (warnings []error, _ error) {
+// does not find. metric reports whether a given etcd_monitor_* metric exists. The warnings are about templates
+// that may not expand.
+func CheckRules(file string, metric func(name string) bool) (warnings []error, _ error) {
 	recorded := map[string]bool{}
 	for _, set := range append([]string{rulefile.DataVolume}, Names...) {
 		text, err := files.ReadFile(FileName(set))

@@ -15,9 +15,11 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+	"github.com/etcd-monitor/etcd-monitor/internal/pushgateway"
 )
 
 // Plan holds the settings for scheduled benchmarks. Benchmarks write to etcd, so none are scheduled by
@@ -167,12 +169,7 @@ func (b *Runner) runPass(ctx context.Context) {
 }
 
 func (b *Runner) cluster(name string) (config.Cluster, bool) {
-	for _, c := range b.clusters() {
-		if c.Name == name {
-			return c, true
-		}
-	}
-	return config.Cluster{}, false
+	return lists.Find(b.clusters(), func(c config.Cluster) bool { return c.Name == name })
 }
 
 func (b *Runner) stop() {
@@ -216,7 +213,7 @@ func (b *Runner) runScheduled(ctx context.Context, plan Plan, c config.Cluster) 
 		b.log.Warn("cannot push benchmark results", "cluster", c.Name, "err", err)
 		return
 	}
-	b.log.Info("benchmark results pushed", "cluster", c.Name, "to", g.Destination(c.Name, cfg.Type))
+	b.log.Info("benchmark results pushed", "cluster", c.Name, "to", g.Destination(pushgateway.Group{Cluster: c.Name, Type: cfg.Type}))
 }
 
 var errNoOperationsCredentials = errors.New("operations are not enabled for this cluster; configure its operations credentials")
@@ -407,12 +404,7 @@ func (b *Runner) Runs() []Run {
 func (b *Runner) find(id string) *job {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for _, r := range b.runs {
-		if r.ID == id {
-			return r
-		}
-	}
-	return nil
+	return lists.First(b.runs, func(r *job) bool { return r.ID == id })
 }
 
 // Cancel asks a run to stop; the run still deletes its keys. Cancel returns false if no run with

@@ -65,7 +65,7 @@ func TestScheduledBenchmarksRunSequentially(t *testing.T) {
 	done := make(chan struct{})
 	go func() { defer close(done); b.Keep(ctx) }()
 
-	plan := Plan{Config: benchmark.Default(), Gateway: benchmark.Gateway{URL: url}}
+	plan := Plan{Config: benchmark.Default(), Gateway: benchmark.GatewayOf(config.Pushgateway{URL: url})}
 	plan.Interval = time.Millisecond
 	b.Follow(plan)
 	var order strings.Builder
@@ -101,7 +101,7 @@ func TestScheduledBenchmarkRunsAgainstRealEtcd(t *testing.T) {
 	one := config.Cluster{Name: "prod", Endpoints: endpoints, DialTimeout: 5 * time.Second}
 	log := slog.New(slog.DiscardHandler)
 	b := New(log, nil, func() []config.Cluster { return []config.Cluster{one} })
-	plan := Plan{Interval: time.Hour, Config: benchmark.Default(), Gateway: benchmark.Gateway{URL: url}}
+	plan := Plan{Interval: time.Hour, Config: benchmark.Default(), Gateway: benchmark.GatewayOf(config.Pushgateway{URL: url})}
 	plan.Config.Ops, plan.Config.KeySpace = 500, 100
 	b.runScheduled(t.Context(), plan, one)
 	if got := <-seen; got.method != http.MethodPut || !strings.Contains(got.path, "/job/etcd-monitor-benchmark/") || !strings.Contains(got.path, "/cluster/prod") ||
@@ -128,7 +128,7 @@ func TestScheduledRunShowsItsOutcome(t *testing.T) {
 		b := New(slog.New(slog.DiscardHandler), nil, nil)
 		c.report.Schema = benchmark.Schema
 		b.run = func(context.Context, benchmark.Config) (benchmark.Report, error) { return c.report, c.err }
-		plan := Plan{Interval: time.Hour, Config: benchmark.Default(), Gateway: benchmark.Gateway{URL: url}}
+		plan := Plan{Interval: time.Hour, Config: benchmark.Default(), Gateway: benchmark.GatewayOf(config.Pushgateway{URL: url})}
 		b.runScheduled(t.Context(), plan, config.Cluster{Name: "prod"})
 
 		failed := c.state == "failed"

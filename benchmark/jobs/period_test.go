@@ -47,7 +47,7 @@ func TestPushedIntervalIncludesThePass(t *testing.T) {
 		{name: "cut short", planned: 2 * time.Hour, wantHours: []float64{5, 5}},
 	} {
 		took, clusters = pass.took, clusters[:len(pass.wantHours)]
-		b.Follow(Plan{Interval: time.Hour, Config: benchmark.Config{Type: benchmark.Write, Duration: pass.planned}, Gateway: benchmark.Gateway{URL: url}})
+		b.Follow(Plan{Interval: time.Hour, Config: benchmark.Config{Type: benchmark.Write, Duration: pass.planned}, Gateway: benchmark.GatewayOf(config.Pushgateway{URL: url})})
 		b.runPass(t.Context())
 
 		for i, want := range pass.wantHours {

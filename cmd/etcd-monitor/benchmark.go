@@ -15,6 +15,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/logging"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/pushgateway"
 )
 
 // These exit codes are specific to the benchmark command.
@@ -158,7 +159,7 @@ func (f *benchmarkFlags) run(ctx context.Context, kind string, stdout, stderr io
 	f.settings.Print(stderr, unjudgedTargets(file, c))
 
 	if f.push.delete {
-		return gateway.Delete(ctx, c.Cluster.Name, c.Type)
+		return gateway.Delete(ctx, pushgateway.Group{Cluster: c.Cluster.Name, Type: c.Type})
 	}
 
 	if err := f.checkOutput(); err != nil {
@@ -226,7 +227,7 @@ func pushReport(ctx context.Context, g benchmark.Gateway, r benchmark.Report, st
 	if r.Outcome == benchmark.OutcomePassed && !r.HasTarget() {
 		pushed = "results" // Nothing was judged, so the message must not say "passed".
 	}
-	fmt.Fprintf(stderr, "etcd-monitor: %s pushed to %s\n", pushed, g.Destination(r.Cluster, r.Type))
+	fmt.Fprintf(stderr, "etcd-monitor: %s pushed to %s\n", pushed, g.Destination(pushgateway.Group{Cluster: r.Cluster, Type: r.Type}))
 	return nil
 }
 

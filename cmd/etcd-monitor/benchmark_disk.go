@@ -13,6 +13,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/benchmark"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/diskbench"
+	"github.com/etcd-monitor/etcd-monitor/internal/pushgateway"
 )
 
 // diskFlagExceptions lists the flags that apply to the disk benchmark. Any other flag causes a "has no
@@ -53,7 +54,7 @@ func (f *diskFlags) run(ctx context.Context, stdout, stderr io.Writer) error {
 		return err
 	}
 	if f.push.delete {
-		return dest.gateway.Delete(ctx, dest.cluster, dest.kind)
+		return dest.gateway.Delete(ctx, pushgateway.Group{Cluster: dest.cluster, Type: dest.kind})
 	}
 	if err := f.checkOutput(); err != nil {
 		return err

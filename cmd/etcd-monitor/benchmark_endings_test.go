@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/pushgateway"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
@@ -113,7 +115,7 @@ func (e ending) run(t *testing.T, gateway, cluster string, before earlierRun) bo
 		}
 		r.Latency.P99 = new(earlierFigure)
 		r.SLOs = []benchmark.SLOResult{{Name: "p99_latency", Target: 1, Actual: r.Latency.P99, Asked: true, Met: !before.missed}}
-		etcdtest.OK(t, benchmark.Gateway{URL: gateway, Interval: 5 * time.Minute}.Push(t.Context(), r, true))
+		etcdtest.OK(t, benchmark.Gateway{Gateway: pushgateway.Gateway{URL: gateway, Job: benchmark.DefaultJob}, Interval: 5 * time.Minute}.Push(t.Context(), r, true))
 		<-time.After(time.Millisecond) // This is the resolution of the pushed times.
 	} else if before.scheduled {
 		flags = append(flags, "--pushgateway.expected-interval=5m")
@@ -127,7 +129,7 @@ func (e ending) run(t *testing.T, gateway, cluster string, before earlierRun) bo
 	code, stdout, stderr := commandLine(ctx, "benchmark "+e.line, flags...)
 	lacksSyncs := e.duration > 0 && strings.Contains(stdout, "a p99 needs")
 	if lacksSyncs && e.duration < time.Minute {
-		etcdtest.OK(t, benchmark.Gateway{URL: gateway}.Delete(t.Context(), cluster, "disk-a"))
+		etcdtest.OK(t, benchmark.GatewayOf(config.Pushgateway{URL: gateway}).Delete(t.Context(), pushgateway.Group{Cluster: cluster, Type: "disk-a"}))
 		e.duration *= 4
 		return e.run(t, gateway, cluster, before)
 	}

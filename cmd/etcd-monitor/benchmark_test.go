@@ -16,6 +16,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
@@ -251,7 +252,7 @@ func TestBenchmarkHandlesUnwritableOutput(t *testing.T) {
 		r.Operations.Failed = test.failed
 		f := &benchmarkFlags{output: test.output, format: "text"}
 		var errs bytes.Buffer
-		code := cli.Fail(&errs, f.finish(t.Context(), r, benchmark.Gateway{URL: accepts.URL}, nil, test.stdout, &errs))
+		code := cli.Fail(&errs, f.finish(t.Context(), r, benchmark.GatewayOf(config.Pushgateway{URL: accepts.URL}), nil, test.stdout, &errs))
 		if code != test.code || !strings.Contains(errs.String(), test.want) {
 			t.Errorf("%s: exit %d, want %d with %q:\n%s", test.name, code, test.code, test.want, errs.String())
 		}

@@ -22,7 +22,7 @@ func addCheckRules(check *kingpin.CmdClause) command {
 	cmd := check.Command("rules", "Check Prometheus rule files or PrometheusRule objects for unknown etcd-monitor metrics, "+
 		"unknown severities, missing annotations and invalid templates. To check the expressions, also run promtool check rules.")
 	return fileCheckCommand(cmd, func(file string, stdout io.Writer) error {
-		warnings, err := rules.CheckRulesWithWarnings(file, isMetric)
+		warnings, err := rules.CheckRules(file, isMetric)
 		for _, warning := range warnings {
 			fmt.Fprintf(stdout, "WARNING: %v\n", warning)
 		}
@@ -34,7 +34,7 @@ func addCheckAlertmanager(check *kingpin.CmdClause) command {
 	cmd := check.Command("alertmanager", "Check Alertmanager configuration files, including problems that Alertmanager notices only when it sends an alert: missing secret files and failing templates. Run it on the Alertmanager host. "+
 		"To check the other values, also run amtool check-config.")
 	return fileCheckCommand(cmd, func(file string, stdout io.Writer) error {
-		warnings, err := filecheck.AlertmanagerWithWarnings(file)
+		warnings, err := filecheck.Alertmanager(file)
 		if err != nil {
 			return err
 		}

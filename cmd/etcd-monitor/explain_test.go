@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/alerting/rulefile"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
-	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
 func TestExplainOutputAndExitCodes(t *testing.T) {
@@ -20,7 +20,7 @@ func TestExplainOutputAndExitCodes(t *testing.T) {
 		code              int
 	}{
 		{args: log, want: "The disk of member a stalled"},
-		{args: log, want: rules.RunbookBaseURL + "EtcdWALFsyncSlow.md"},
+		{args: log, want: rulefile.RunbookBaseURL + "EtcdWALFsyncSlow.md"},
 		{stdin: stall, want: "The disk of member node-a stalled"},
 		{args: "--format=json - " + log, stdin: stall, want: `"name": "standard input"`},
 		{args: "--format=markdown " + log, want: "## Timeline"},

@@ -57,7 +57,7 @@ func (d *document) warnNoPaging(a Alerts) {
 	uncovered := slices.DeleteFunc(slices.Clone(a.customRoutes.Defined), func(receiver string) bool { return receiver == "pagerduty" })
 	if len(uncovered) > 0 {
 		d.warnNoEffect(s.origin, noPagingKey, "does not cover these receivers of %s: %s; if one of them pages, keep these clusters from it with a route",
-			customRoutesKey, strings.Join(mapSlice(uncovered, Quote), ", "))
+			customRoutesKey, strings.Join(lists.MapNonNil(uncovered, Quote), ", "))
 	}
 
 	if why := whyNoPagingChangesNothing(a); why != "" {

@@ -77,9 +77,9 @@ func (d *document) warnRepeatInterval(a Alerts) {
 	const path = "alerts.repeat_interval"
 	switch at := d.settings[path].origin; {
 	case a.RepeatInterval > AlertmanagerRetention:
-		d.warnNoEffect(at, path, "notifications repeat after %s unless you raise Alertmanager's --data.retention", formatDuration(AlertmanagerRetention))
+		d.warnNoEffect(at, path, "notifications repeat after %s unless you raise Alertmanager's --data.retention", FormatDuration(AlertmanagerRetention))
 	case a.RepeatInterval > 0 && a.RepeatInterval < a.DedupWindow:
-		d.warnNoEffect(at, path, "notifications repeat no sooner than alerts.dedup_window allows (%s)", formatDuration(a.DedupWindow))
+		d.warnNoEffect(at, path, "notifications repeat no sooner than alerts.dedup_window allows (%s)", FormatDuration(a.DedupWindow))
 	}
 }
 

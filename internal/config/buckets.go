@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // probeBucketBounds are the bucket bounds of the probe latency histogram, in seconds. The rules choose one of
@@ -82,7 +84,9 @@ func actsLike(limit, bound float64, where string) string {
 }
 
 // listBounds formats bounds for the reference.
-func listBounds(bounds []float64) string { return strings.Join(mapSlice(bounds, formatSeconds), ", ") }
+func listBounds(bounds []float64) string {
+	return strings.Join(lists.MapNonNil(bounds, formatSeconds), ", ")
+}
 
 func formatSeconds(seconds float64) string {
 	if seconds >= 1 {

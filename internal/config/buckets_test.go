@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"go.yaml.in/yaml/v4"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 func TestLimitsThatDoNotApplyAsWrittenGetNotes(t *testing.T) {
@@ -64,7 +66,7 @@ func TestLimitsThatDoNotApplyAsWrittenGetNotes(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		got := mapSlice(LimitNotes(f), Warning.String)
+		got := lists.MapNonNil(LimitNotes(f), Warning.String)
 		if !slices.EqualFunc(got, want, strings.Contains) {
 			t.Errorf("%s: %q, want %q", text, got, want)
 		}

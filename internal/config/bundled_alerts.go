@@ -87,10 +87,10 @@ func (a BundledAlert) WhyNotFor(delay time.Duration) string {
 	case a.WhyNotDelayed() != "":
 		return a.WhyNotDelayed()
 	case delay < a.For:
-		return fmt.Sprintf("an alert that fires earlier can mute others that would have been sent: use %s or more", formatDuration(a.For))
+		return fmt.Sprintf("an alert that fires earlier can mute others that would have been sent: use %s or more", FormatDuration(a.For))
 	case a.TooLong > 0 && delay >= a.TooLong:
 		return fmt.Sprintf("this alert compares with the recent past, and might end before it fires: "+
-			"use less than %s, or turn it off", formatDuration(a.TooLong))
+			"use less than %s, or turn it off", FormatDuration(a.TooLong))
 	}
 	return ""
 }

@@ -78,9 +78,9 @@ func durationWithin(low, high time.Duration) check {
 	return func(v any) error {
 		switch d := v.(time.Duration); {
 		case d < low:
-			return fmt.Errorf("is less than %s", formatDuration(low))
+			return fmt.Errorf("is less than %s", FormatDuration(low))
 		case d > high:
-			return fmt.Errorf("is more than %s", formatDuration(high))
+			return fmt.Errorf("is more than %s", FormatDuration(high))
 		}
 		return nil
 	}

@@ -12,6 +12,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 )
 
@@ -55,7 +56,7 @@ func (r CustomRule) delay() time.Duration {
 
 // CustomRules returns the changes to the bundled alerts, in file order.
 func (f *File) CustomRules() []CustomRule {
-	return mapSlice(get[[]CustomRule](f.c.doc, customRulesKey), func(r CustomRule) CustomRule {
+	return lists.MapNonNil(get[[]CustomRule](f.c.doc, customRulesKey), func(r CustomRule) CustomRule {
 		r.Labels, r.Annotations = maps.Clone(r.Labels), maps.Clone(r.Annotations)
 		return r
 	})

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // key is a row in the table of configuration keys. Validation, documentation, flags, environment variables
@@ -96,7 +98,7 @@ func buildKeys() []*key {
 // because a flag cannot refer to one list element, and it removes the defaults of the name and endpoints
 // keys.
 func withoutFlags(rows []key) []key {
-	return mapSlice(rows, func(k key) key {
+	return lists.MapNonNil(rows, func(k key) key {
 		k.flag, k.etcdctl = "", ""
 		if k.path == "name" || k.path == "endpoints" {
 			k.def = ""

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 )
 
@@ -101,7 +102,7 @@ var clusterKeys = []key{
 // clusterThresholdKeys returns the keys of the per-cluster thresholds. These keys have no defaults and no flags,
 // because a threshold flag applies to all clusters.
 func clusterThresholdKeys() []key {
-	return mapSlice(thresholdSpecs, func(l thresholdSpec) key {
+	return lists.MapNonNil(thresholdSpecs, func(l thresholdSpec) key {
 		return key{path: l.key, kind: l.kind, derivedDefault: "as in `monitoring.thresholds`", check: l.check, doc: l.doc}
 	})
 }

@@ -3,6 +3,8 @@ package config
 import (
 	"strings"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // remediationKeys configure automatic remediation and its policies.
@@ -51,5 +53,5 @@ var remediationKeys = []key{
 
 // formatNameList formats the names of the elements as a list for the documentation.
 func formatNameList[T any](list []T, word func(T) string) string {
-	return "`" + strings.Join(mapSlice(list, word), "`, `") + "`"
+	return "`" + strings.Join(lists.MapNonNil(list, word), "`, `") + "`"
 }

@@ -10,6 +10,8 @@ import (
 	"unicode"
 
 	"go.yaml.in/yaml/v4"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // kind is a type of value: how it is written, parsed and displayed.
@@ -146,17 +148,17 @@ func formatValue(v any) string {
 		}
 		return mask
 	case time.Duration:
-		return formatDuration(v)
+		return FormatDuration(v)
 	case float64:
 		return strconv.FormatFloat(v, 'f', -1, 64)
 	case size:
 		return formatSize(int64(v))
 	case seconds:
-		return formatDuration(time.Duration(float64(v) * float64(time.Second)))
+		return FormatDuration(time.Duration(float64(v) * float64(time.Second)))
 	case []string:
-		return "[" + strings.Join(mapSlice(v, func(e string) string { return formatValue(e) }), ", ") + "]"
+		return "[" + strings.Join(lists.MapNonNil(v, func(e string) string { return formatValue(e) }), ", ") + "]"
 	case []CustomRule:
-		return "{" + strings.Join(mapSlice(v, CustomRule.String), ", ") + "}"
+		return "{" + strings.Join(lists.MapNonNil(v, CustomRule.String), ", ") + "}"
 	case map[string]string:
 		return formatMap(v)
 	case map[string]Secret:
@@ -172,13 +174,4 @@ func formatMap[V string | Secret](m map[string]V) string {
 	}
 	slices.Sort(parts)
 	return "{" + strings.Join(parts, ", ") + "}"
-}
-
-// mapSlice returns the results of applying a function to each element of list.
-func mapSlice[T, U any](list []T, of func(T) U) []U {
-	out := make([]U, len(list))
-	for i, e := range list {
-		out[i] = of(e)
-	}
-	return out
 }

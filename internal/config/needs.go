@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // precondition checks a condition that must hold for a configuration key to have an effect. It returns "" if
@@ -128,7 +130,7 @@ func unlessSetInFile(name string, n precondition) precondition {
 // requireAnyOf requires at least one of the named keys to be set.
 func requireAnyOf(names ...string) precondition {
 	return func(d *document, path string) string {
-		keys := mapSlice(names, func(name string) string { return siblingPath(path, name) })
+		keys := lists.MapNonNil(names, func(name string) string { return siblingPath(path, name) })
 		if slices.Contains(keys, path) || slices.ContainsFunc(keys, d.hasValue) {
 			return ""
 		}
@@ -278,7 +280,7 @@ var ruleOnlyThresholds = []string{"max_leader_changes_per_hour", "max_error_rate
 // withExportPreconditions makes the thresholds in ruleOnlyThresholds require the Prometheus export and the thresholds
 // collector, because the rules read them from /metrics.
 func withExportPreconditions(thresholds []key) []key {
-	return mapSlice(thresholds, func(k key) key {
+	return lists.MapNonNil(thresholds, func(k key) key {
 		if slices.Contains(ruleOnlyThresholds, k.path) {
 			k.precondition = requireAll(requireTrue("features.prometheus_export"), requireCollector("thresholds"))
 		}
@@ -288,5 +290,5 @@ func withExportPreconditions(thresholds []key) []key {
 
 // RuleOnlyThresholdFlags lists the flags of the thresholds that only the alerting rules use.
 func RuleOnlyThresholdFlags() []string {
-	return mapSlice(ruleOnlyThresholds, func(name string) string { return byPath["monitoring.thresholds."+name].flag })
+	return lists.MapNonNil(ruleOnlyThresholds, func(name string) string { return byPath["monitoring.thresholds."+name].flag })
 }

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // spelled is a configuration file, as values in YAML by the paths of the table. A list of sections has one element.
@@ -175,7 +177,7 @@ func switched(k *key) bool {
 func TestEveryKeyHasAnEffectOrAWarning(t *testing.T) {
 	load := loader(t)
 	bases := []spelled{featuresOff, featuresOn, alternatives}
-	before := mapSlice(bases, func(base spelled) *File {
+	before := lists.MapNonNil(bases, func(base spelled) *File {
 		f, _, err := load(base, Overrides{})
 		if err != nil {
 			t.Fatal(err)

@@ -144,7 +144,7 @@ func (d *document) warnUnreachableDailyLimit(path string, r Remediation, p Polic
 	reachable := int((day + r.Cooldown - 1) / r.Cooldown)
 	if p.Acts() && p.MaxPerDay > reachable && d.customized(d.keysByPath["remediation.policies[].max_per_day"], path) {
 		d.warnNoEffect(d.settings[path].origin, path, "has no effect: remediation.cooldown is %s, which limits remedies to %d per 24 hours",
-			formatDuration(r.Cooldown), reachable)
+			FormatDuration(r.Cooldown), reachable)
 	}
 }
 

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // Source is the kind of input that a value comes from. A higher Source overrides a lower one.
@@ -80,12 +82,12 @@ type Problems []Problem
 
 // Error formats the problems, one per line.
 func (p Problems) Error() string {
-	return strings.Join(mapSlice(p, Problem.Error), "\n")
+	return strings.Join(lists.MapNonNil(p, Problem.Error), "\n")
 }
 
 // Unwrap returns the individual problems.
 func (p Problems) Unwrap() []error {
-	return mapSlice(p, func(p Problem) error { return p })
+	return lists.MapNonNil(p, func(p Problem) error { return p })
 }
 
 // maxProblems limits the number of reported problems, because loading an unrelated file can produce an error

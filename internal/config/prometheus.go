@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 )
 
@@ -90,7 +91,7 @@ func thresholdSpecsNamed(names ...string) []thresholdSpec {
 }
 
 func nativeLimitKeys() []key {
-	return mapSlice(nativeLimitSpecs, func(s thresholdSpec) key {
+	return lists.MapNonNil(nativeLimitSpecs, func(s thresholdSpec) key {
 		flag := "native-limit." + strings.ReplaceAll(s.Name, "_", "-")
 		return key{path: s.Name, kind: s.kind, def: s.def, check: s.check, flag: flag, doc: s.doc}
 	})
@@ -98,7 +99,7 @@ func nativeLimitKeys() []key {
 
 // NativeLimits lists the limits of the native rules, with their defaults.
 func NativeLimits() []Threshold {
-	return mapSlice(nativeLimitSpecs, func(s thresholdSpec) Threshold { return s.Threshold })
+	return lists.MapNonNil(nativeLimitSpecs, func(s thresholdSpec) Threshold { return s.Threshold })
 }
 
 // Prometheus returns the label conventions and native rule limits from the prometheus section.

@@ -7,6 +7,7 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 )
 
@@ -45,7 +46,7 @@ func KeysNeedingRender(previous, next *File) []string {
 	inRules := func(f *File) map[string]any {
 		return map[string]any{
 			"data_volume":   f.DataVolumes(), // The rules also contain these clusters' names and labels.
-			customRulesKey:  mapSlice(f.CustomRules(), CustomRule.String),
+			customRulesKey:  lists.MapNonNil(f.CustomRules(), CustomRule.String),
 			helperAlertsKey: f.c.doc.settings[helperAlertsKey].value,
 			nativeLimitsKey: f.Prometheus().Limits,
 		}

@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // Remediation configures which problems are repaired automatically, and how.
@@ -41,26 +43,16 @@ const (
 
 // Triggers lists the problems that a policy can respond to, in documentation order.
 var Triggers = []Trigger{
-	{
-		Name: "nospace", Actions: []string{"repair_nospace"}, When: "for 1m", Bundled: true,
-		Doc: "The alarm NOSPACE is active: the cluster rejects writes.",
-	},
-	{
-		Name: "fragmentation", Actions: []string{"defragment"}, When: "reclaimable > 30% for 30m", Bundled: true,
-		Doc: "A defragmentation would free much of the quota.",
-	},
-	{
-		Name: "slow_leader", Actions: []string{"move_leader"}, When: "wal_fsync > 100ms for 10m", Bundled: true,
-		Doc: "The disk of the leader is slow, and that of a healthy follower is at least four times faster.",
-	},
-	{
-		Name: "learner", Actions: []string{"promote_member"}, When: "for 10m", Bundled: true,
-		Doc: "A learner has caught up. Some are learners on purpose, and a promotion cannot be undone, so the only modes are `off` and `plan`.",
-	},
-	{
-		Name: "database", Actions: []string{"compact", "defragment"}, When: "in_use > 80% for 10m", Bundled: false,
-		Doc: "Keys and their history use much of the quota.",
-	},
+	// The alarm NOSPACE is active: the cluster rejects writes.
+	{Name: "nospace", Actions: []string{"repair_nospace"}, When: "for 1m", Bundled: true},
+	// A defragmentation would free much of the quota.
+	{Name: "fragmentation", Actions: []string{"defragment"}, When: "reclaimable > 30% for 30m", Bundled: true},
+	// The disk of the leader is slow, and that of a healthy follower is at least four times faster.
+	{Name: "slow_leader", Actions: []string{"move_leader"}, When: "wal_fsync > 100ms for 10m", Bundled: true},
+	// A learner has caught up. Some are learners on purpose, and a promotion cannot be undone, so the only modes are off and plan.
+	{Name: "learner", Actions: []string{"promote_member"}, When: "for 10m", Bundled: true},
+	// Keys and their history use much of the quota.
+	{Name: "database", Actions: []string{"compact", "defragment"}, When: "in_use > 80% for 10m", Bundled: false},
 }
 
 // Trigger describes a problem that a policy can respond to, and the defaults for such a policy.
@@ -69,7 +61,6 @@ type Trigger struct {
 	Actions []string // allowed actions; the first is the default
 	When    string
 	Bundled bool // true if there is a built-in policy for the trigger
-	Doc     string
 }
 
 // Remediation returns the remediation settings, including the bundled policies.
@@ -113,7 +104,7 @@ func (d *document) policy(path string) (p Policy, key string, err error) {
 	if trigger == "" {
 		trigger, key = text("name"), "name"
 	}
-	names := mapSlice(Triggers, func(t Trigger) string { return t.Name })
+	names := lists.MapNonNil(Triggers, func(t Trigger) string { return t.Name })
 	if err := oneOf(names...)(trigger); err != nil {
 		return Policy{}, key, fmt.Errorf("%s %w", Quote(trigger), err)
 	}

@@ -119,7 +119,7 @@ func (d *document) checkRollups() {
 	for _, step := range d.rollups() {
 		if step%before != 0 {
 			d.fail(at, key, "%s is not a multiple of %s: each rollup is computed from the next shorter interval",
-				formatDuration(step), formatDuration(before))
+				FormatDuration(step), FormatDuration(before))
 		}
 		before = step
 	}

@@ -1,5 +1,7 @@
 package config
 
+import "github.com/etcd-monitor/etcd-monitor/internal/base/lists"
+
 // Threshold is a limit used by the bundled alerting rules, in base units.
 type Threshold struct {
 	Name  string // value of the "name" label of etcd_monitor_threshold
@@ -201,14 +203,14 @@ var thresholdSpecs = []thresholdSpec{
 
 // thresholdKeys returns the thresholds as rows of the table of keys.
 func thresholdKeys() []key {
-	return mapSlice(thresholdSpecs, func(l thresholdSpec) key {
+	return lists.MapNonNil(thresholdSpecs, func(l thresholdSpec) key {
 		return key{path: l.key, kind: l.kind, def: l.def, check: l.check, flag: l.flag, doc: l.doc}
 	})
 }
 
 // ThresholdNames lists the names of all thresholds, in documentation order.
 func ThresholdNames() []string {
-	return mapSlice(thresholdSpecs, func(l thresholdSpec) string { return l.Name })
+	return lists.MapNonNil(thresholdSpecs, func(l thresholdSpec) string { return l.Name })
 }
 
 // Effective lists the thresholds that apply to a cluster, in documentation order. It omits thresholds that

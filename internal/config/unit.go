@@ -61,11 +61,8 @@ func ParseDuration(s string) (time.Duration, error) {
 	return total, nil
 }
 
-// FormatDuration formats a duration in the notation of the configuration file.
-func FormatDuration(d time.Duration) string { return formatDuration(d) }
-
-// formatDuration formats d as briefly as possible.
-func formatDuration(d time.Duration) string {
+// FormatDuration formats d in the notation of the configuration file, as briefly as possible.
+func FormatDuration(d time.Duration) string {
 	if d != 0 && d%day == 0 {
 		return strconv.FormatInt(int64(d/day), 10) + "d"
 	}

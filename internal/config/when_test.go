@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 var validConditions = map[string]string{
@@ -100,7 +102,7 @@ func FuzzParseWhen(f *testing.F) {
 				t.Fatalf("%q: %v", text, c)
 			}
 		}
-		printed := strings.Join(mapSlice(w.All, Comparison.String), " and ")
+		printed := strings.Join(lists.MapNonNil(w.All, Comparison.String), " and ")
 		if w.For != 0 {
 			printed += " for " + w.For.String()
 		}

@@ -8,9 +8,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// Rate is a request rate, excluding etcd-monitor's own requests.
-type Rate = cluster.Rate
-
 // requestCount holds the request counters for one gRPC method or client version. The total and
 // failed fields count from the member's start. The fromMonitor field counts etcd-monitor's requests
 // since monitoring began.
@@ -86,11 +83,11 @@ func requestCounts(d cluster.Digest, fromMonitor monitorRequests) (methods, vers
 //
 // The result is nil if there are no earlier counters, which happens if the member's metrics were
 // truncated.
-func clientRates(before, after []requestCount, fromMonitor, seconds float64) []Rate {
+func clientRates(before, after []requestCount, fromMonitor, seconds float64) []cluster.Rate {
 	if len(before) == 0 || seconds <= 0 {
 		return nil
 	}
-	var rates []Rate
+	var rates []cluster.Rate
 	for _, c := range after {
 		var from requestCount // A series does not exist until its first request.
 		if i := slices.IndexFunc(before, func(b requestCount) bool { return b.name == c.name }); i >= 0 {
@@ -100,9 +97,9 @@ func clientRates(before, after []requestCount, fromMonitor, seconds float64) []R
 		if clientRequests <= 0 || c.fromMonitor > 0 && clientRequests <= fromMonitor/10 || c.failed < from.failed {
 			continue
 		}
-		rates = append(rates, Rate{Name: c.name, PerSecond: clientRequests / seconds, Failed: min(c.failed-from.failed, clientRequests) / seconds})
+		rates = append(rates, cluster.Rate{Name: c.name, PerSecond: clientRequests / seconds, Failed: min(c.failed-from.failed, clientRequests) / seconds})
 	}
-	slices.SortFunc(rates, func(a, b Rate) int {
+	slices.SortFunc(rates, func(a, b cluster.Rate) int {
 		return cmp.Or(cmp.Compare(b.PerSecond, a.PerSecond), strings.Compare(a.Name, b.Name))
 	})
 	return rates

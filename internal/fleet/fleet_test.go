@@ -245,8 +245,8 @@ func TestUsageComputesRequestAndFailureRates(t *testing.T) {
 	}
 	want := Usage{
 		Requests: cluster.Known(10.0), Failures: cluster.Known(2.0), CPU: cluster.Known(0.5),
-		Methods:  []Rate{{Name: "KV/Range", PerSecond: 5}, {Name: "KV/Put", PerSecond: 2, Failed: 2}},
-		Versions: []Rate{{Name: "3.6", PerSecond: 5}},
+		Methods:  []cluster.Rate{{Name: "KV/Range", PerSecond: 5}, {Name: "KV/Put", PerSecond: 2, Failed: 2}},
+		Versions: []cluster.Rate{{Name: "3.6", PerSecond: 5}},
 	}
 	if u := read(10, 1050, 30, 20, 500); !reflect.DeepEqual(u, want) {
 		t.Errorf("%+v, want %+v", u, want)

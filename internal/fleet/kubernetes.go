@@ -30,7 +30,7 @@ func (v *View) compaction() cluster.Opt[cluster.Compaction] {
 	}
 	hasWrites := false
 	for _, u := range v.Usage {
-		hasWrites = hasWrites || slices.ContainsFunc(u.Methods, func(r Rate) bool { return r.Name == "KV/Txn" || r.Name == "KV/Put" })
+		hasWrites = hasWrites || slices.ContainsFunc(u.Methods, func(r cluster.Rate) bool { return r.Name == "KV/Txn" || r.Name == "KV/Put" })
 	}
 	if !hasWrites {
 		return cluster.Opt[cluster.Compaction]{}

@@ -29,7 +29,7 @@ type metricWindows struct {
 // "last" snapshots. When the "next" snapshot is readingWindow old, it becomes the new base.
 type metricWindow struct {
 	base, next, last  metricReading
-	methods, versions []Rate // request rates over the window
+	methods, versions []cluster.Rate // request rates over the window
 	// slowWatchers is the lowest number of slow watchers seen since the "base" snapshot.
 	// nextSlowWatchers is the lowest since the "next" snapshot.
 	slowWatchers, nextSlowWatchers cluster.Opt[float64]
@@ -72,8 +72,8 @@ type Usage struct {
 	Received cluster.Opt[float64]
 	Sent     cluster.Opt[float64]
 
-	Methods  []Rate // request rates by method, highest first
-	Versions []Rate // request rates by client library version
+	Methods  []cluster.Rate // request rates by method, highest first
+	Versions []cluster.Rate // request rates by client library version
 	// SlowWatchers is the minimum number of slow watchers over the whole period. It is unknown until
 	// the period is at least 5 minutes long.
 	SlowWatchers cluster.Opt[float64]

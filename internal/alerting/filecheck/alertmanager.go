@@ -19,15 +19,9 @@ import (
 // Alertmanager checks an Alertmanager configuration. It finds common errors that Alertmanager rejects at
 // startup, and those that would not surface until the first alert: missing secret files, and undefined or
 // failing templates. It reads the files that the configuration refers to, so run it on Alertmanager's host.
-// The returned error is a config.Problems.
-func Alertmanager(file string) error {
-	_, err := AlertmanagerWithWarnings(file)
-	return err
-}
-
-// AlertmanagerWithWarnings is like [Alertmanager], but also returns the warnings about Slack and email. It reads
-// the file only once, because that may be a pipe.
-func AlertmanagerWithWarnings(file string) (warnings config.Problems, _ error) {
+// The returned error is a config.Problems, and the warnings are about Slack and email. It reads the file only
+// once, because that may be a pipe.
+func Alertmanager(file string) (warnings config.Problems, _ error) {
 	c := newAMChecker(file)
 	top := c.parseMapping()
 	if top == nil && len(c.problems) == 0 {
@@ -100,17 +94,9 @@ func (c *amChecker) checkSetting(n *yaml.Node, path, key string) {
 	c.checkTimeInterval(n, path, key)
 }
 
-// SlackWarnings reports `channel` settings that Slack ignores if the webhook belongs to a Slack app. These
+// checkSlackChannels reports `channel` settings that Slack ignores if the webhook belongs to a Slack app. These
 // are only warnings, because legacy custom integrations honour the setting and the URL does not reveal the
 // webhook's type.
-func SlackWarnings(file string) error {
-	c := newAMChecker(file)
-	for _, top := range c.parseDocuments() {
-		c.checkSlackChannels(top)
-	}
-	return c.err()
-}
-
 func (c *amChecker) checkSlackChannels(top *yaml.Node) {
 	all := yamlnode.Text(yamlnode.Get(top, "global"), "slack_api_url")
 	for i, r := range yamlnode.Items(yamlnode.Get(top, "receivers")) {

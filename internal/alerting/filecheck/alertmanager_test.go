@@ -88,7 +88,7 @@ func TestCheckAlertmanager(t *testing.T) {
 		if err := os.CopyFS(filepath.Join(filepath.Dir(file), "templates"), os.DirFS(repo+"rules/templates")); err != nil {
 			t.Fatal(err)
 		}
-		return file, filecheck.Alertmanager(file)
+		return file, checkAlertmanager(file)
 	}
 	if _, err := check(t, text); err != nil {
 		t.Fatalf("the default configuration: %v", err)
@@ -114,7 +114,7 @@ func TestCheckAlertmanager(t *testing.T) {
 	for file, want := range map[string]string{
 		filepath.Join(dir, "none.yml"): "no such file", filepath.Join(dir, "secrets", "empty"): "must be a mapping",
 	} {
-		if err := filecheck.Alertmanager(file); err == nil || !strings.Contains(err.Error(), want) {
+		if err := checkAlertmanager(file); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", file, err, want)
 		}
 	}
@@ -136,7 +136,7 @@ receivers:
 	if out, err := suite.Command(t, buildtest.Tool(t, "amtool"), "check-config", file).CombinedOutput(); err != nil {
 		t.Fatalf("amtool: %v\n%s", err, out)
 	}
-	if err := filecheck.Alertmanager(file); err != nil {
+	if err := checkAlertmanager(file); err != nil {
 		t.Error(err)
 	}
 }
@@ -170,7 +170,8 @@ func TestSlackWarnings(t *testing.T) {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if got := fmt.Sprint(filecheck.SlackWarnings(file)); want == "" && got != "<nil>" || !strings.Contains(got, want) {
+		warnings, _ := filecheck.Alertmanager(file) // The files are fragments, so they have errors too.
+		if got := warnings.Error(); want == "" && got != "" || !strings.Contains(got, want) {
 			t.Errorf("%s: %s, want %q", text, got, want)
 		}
 	}
@@ -186,7 +187,7 @@ func TestMailWarnings(t *testing.T) {
 	} {
 		file := filepath.Join(t.TempDir(), "alertmanager.yml")
 		writeFile(t, file, fmt.Sprintf("global: {%s}\nroute: {receiver: a}\nreceivers: [{name: a, email_configs: [{%s}]}]", c.global, c.email))
-		warnings, err := filecheck.AlertmanagerWithWarnings(file)
+		warnings, err := filecheck.Alertmanager(file)
 		if got := cmp.Or(warnings.Error(), "<nil>"); err != nil || !strings.Contains(got, c.want) {
 			t.Errorf("%+v: %s, %v", c, got, err)
 		}
@@ -221,7 +222,7 @@ mute_time_intervals: [{name: night, time_intervals: [{times: [{start_time: '00:0
 			if out, err := suite.Command(t, amtool, "check-config", file).CombinedOutput(); (err == nil) != (c.want == "") {
 				t.Errorf("%+v: amtool: %v\n%s", c, err, out)
 			}
-			return filecheck.Alertmanager(file)
+			return checkAlertmanager(file)
 		}
 		expect(t, check, fmt.Sprintf(form, c.route, c.channel), c.want)
 	}
@@ -233,7 +234,13 @@ func TestMatcherInOldSyntaxGetsItsReplacement(t *testing.T) {
 		`team = data platform`: `{team="data platform"}`,
 		`instance =~ "10\..*"`: `{instance=~"10\\..*"}`,
 	} {
-		expect(t, filecheck.Alertmanager, fmt.Sprintf(form, old), "write "+replacement)
-		expect(t, filecheck.Alertmanager, fmt.Sprintf(form, replacement), "")
+		expect(t, checkAlertmanager, fmt.Sprintf(form, old), "write "+replacement)
+		expect(t, checkAlertmanager, fmt.Sprintf(form, replacement), "")
 	}
+}
+
+// checkAlertmanager returns the errors in a file, without the warnings.
+func checkAlertmanager(file string) error {
+	_, err := filecheck.Alertmanager(file)
+	return err
 }

@@ -57,8 +57,8 @@ func TestRunawayTemplatesAreRejected(t *testing.T) {
 			writeFile(t, file, `{{ define "mine" }}`+c.text+`{{ end }}`)
 			inFile := "templates: ['" + file + "']\n" + inReceiver("html", `{{ template "mine" . }}`)
 
-			expect(t, filecheck.Alertmanager, inReceiver("text", c.text), c.inReceiver)
-			expect(t, filecheck.Alertmanager, inFile, c.inReceiver)
+			expect(t, checkAlertmanager, inReceiver("text", c.text), c.inReceiver)
+			expect(t, checkAlertmanager, inFile, c.inReceiver)
 			expect(t, checkRules, inAnnotation(c.text), c.inRule)
 		})
 	}
@@ -66,7 +66,7 @@ func TestRunawayTemplatesAreRejected(t *testing.T) {
 
 func TestTemplatesMayUseRouteLabels(t *testing.T) {
 	for _, key := range []string{"text", "html"} {
-		expect(t, filecheck.Alertmanager, inReceiver(key, `{{ routeLabels "team" }}`), "")
+		expect(t, checkAlertmanager, inReceiver(key, `{{ routeLabels "team" }}`), "")
 	}
 }
 
@@ -75,8 +75,8 @@ func TestOversizedOrIrregularTemplateFilesAreRejected(t *testing.T) {
 	writeFile(t, filepath.Join(dir, "a.tmpl"), strings.Repeat("x", 1<<20))
 
 	thrice := strings.Repeat("- '"+filepath.Join(dir, "*")+"'\n", 3)
-	expect(t, filecheck.Alertmanager, "templates:\n"+thrice+inReceiver("text", "x"), "limit of 2 MiB")
-	expect(t, filecheck.Alertmanager, "templates: ['"+dir+"']\n"+inReceiver("text", "x"), "not a regular file")
+	expect(t, checkAlertmanager, "templates:\n"+thrice+inReceiver("text", "x"), "limit of 2 MiB")
+	expect(t, checkAlertmanager, "templates: ['"+dir+"']\n"+inReceiver("text", "x"), "not a regular file")
 }
 
 func TestExcessiveAliasExpansionIsRejected(t *testing.T) {
@@ -98,7 +98,7 @@ func TestExcessiveAliasExpansionIsRejected(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			expect(t, checkRules, c.text, c.want)
-			expect(t, filecheck.Alertmanager, c.text, c.want)
+			expect(t, checkAlertmanager, c.text, c.want)
 		})
 	}
 }
@@ -114,8 +114,8 @@ func TestMergeKeysAreFollowed(t *testing.T) {
 	expect(t, checkRules, group+"{<<: [*base, 5]}", "<<: unknown key")
 
 	const route = "receivers: [{name: a}]\nroute: {receiver: a, routes: [&r {group_wait: 1m}, {<<: *r, receiver: %s}]}"
-	expect(t, filecheck.Alertmanager, fmt.Sprintf(route, "a"), "")
-	expect(t, filecheck.Alertmanager, fmt.Sprintf(route, "b"), `there is no receiver "b"`)
+	expect(t, checkAlertmanager, fmt.Sprintf(route, "a"), "")
+	expect(t, checkAlertmanager, fmt.Sprintf(route, "b"), `there is no receiver "b"`)
 }
 
 func TestNullValuesAreTreatedAsUnset(t *testing.T) {
@@ -129,10 +129,10 @@ func TestNullValuesAreTreatedAsUnset(t *testing.T) {
    labels: {severity: info, origin: NULL}, annotations: {summary: s, runbook_url: NULL}}]}]`), "")
 		expect(t, checkRules, with("groups: [{name: g, rules: [{record: a, expr: NULL}]}]"), "expr: is missing")
 
-		expect(t, filecheck.Alertmanager, with(`global: {resolve_timeout: NULL, slack_api_url_file: NULL}
+		expect(t, checkAlertmanager, with(`global: {resolve_timeout: NULL, slack_api_url_file: NULL}
 templates: [NULL]
 route: {receiver: 'null', group_wait: NULL, matchers: NULL, routes: [{receiver: NULL, repeat_interval: NULL}]}
 receivers: [{name: 'null', slack_configs: NULL}]`), "")
-		expect(t, filecheck.Alertmanager, with("route: {receiver: NULL}\nreceivers: [{name: NULL}]"), "has no name")
+		expect(t, checkAlertmanager, with("route: {receiver: NULL}\nreceivers: [{name: NULL}]"), "has no name")
 	}
 }

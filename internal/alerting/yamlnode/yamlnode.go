@@ -7,6 +7,8 @@ import (
 	"strconv"
 
 	"go.yaml.in/yaml/v4"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // Get returns the value of a key in a mapping, or nil if the key is missing or its value is null. It follows aliases.
@@ -44,11 +46,7 @@ func Items(n *yaml.Node) []*yaml.Node {
 	if n = Follow(n); n == nil || n.Kind != yaml.SequenceNode {
 		return nil
 	}
-	list := make([]*yaml.Node, len(n.Content))
-	for i, e := range n.Content {
-		list[i] = Follow(e)
-	}
-	return list
+	return lists.MapNonNil(n.Content, Follow)
 }
 
 // Present iterates over the non-null elements of a list and their indexes.

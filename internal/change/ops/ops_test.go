@@ -154,7 +154,7 @@ func testLostQuorum(t *testing.T, c *etcdtest.Cluster, ours *Cluster) {
 			continue
 		}
 		etcdtest.OK(t, m.Kill())
-		d, err := datadir.Read(m.DataDir(), t.TempDir())
+		d, err := datadir.ReadWithLog(m.DataDir(), "", t.TempDir())
 		etcdtest.OK(t, err)
 		l := d.Log
 		if st := f.Member(l.Member); st == nil || st.ID != cluster.ID(m.ID()) || l.Cluster != f.MainCluster || l.Commit+100 < st.Status.RaftIndex.V || l.Term == 0 || d.Damage != "" || len(d.Database.Members) != len(f.List) {

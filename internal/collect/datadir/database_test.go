@@ -42,7 +42,7 @@ func saved(t *testing.T, c *etcdtest.Cluster) Directory {
 	t.Helper()
 	_, err := c.Client(t).Defragment(t.Context(), c.Endpoints()[0]) // It saves the database.
 	etcdtest.OK(t, err)
-	d, err := Read(c.Member(0).DataDir(), t.TempDir())
+	d, err := ReadWithLog(c.Member(0).DataDir(), "", t.TempDir())
 	if err != nil || d.Damage != "" {
 		t.Fatalf("%+v, %v", d, err)
 	}
@@ -74,7 +74,7 @@ func TestDataDirShowsWritesSentToRealEtcd(t *testing.T) {
 		// Without a database, all writes are only in the log.
 		etcdtest.OK(t, m.Stop(ctx))
 		etcdtest.OK(t, os.Remove(d.DatabaseFile()))
-		d, err = Read(d.Path, t.TempDir())
+		d, err = ReadWithLog(d.Path, "", t.TempDir())
 		etcdtest.OK(t, err)
 
 		var keys [][]string

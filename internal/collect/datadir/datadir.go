@@ -32,12 +32,9 @@ type Directory struct {
 	wal *wal
 }
 
-// Read reads a data directory and checks that etcd could start from it. dir may also be the "member"
-// subdirectory, even if it has been renamed. See [ReadDatabase] for work.
-func Read(dir, work string) (Directory, error) { return ReadWithLog(dir, "", work) }
-
-// ReadWithLog is like [Read], for a member that uses --wal-dir. If walDir contains no log, it falls back to
-// the log in the data directory.
+// ReadWithLog reads a data directory and checks that etcd could start from it. dir may also be the "member"
+// subdirectory, even if it has been renamed. walDir is the member's --wal-dir. If it is empty or contains no log,
+// the log in the data directory is read. See [ReadDatabase] for work.
 func ReadWithLog(dir, walDir, work string) (Directory, error) {
 	d, err := read(dir, walDir, work)
 	if err != nil {

@@ -94,7 +94,7 @@ func TestReadDetectsDamagedDataDir(t *testing.T) {
 		"bad database":   {map[string][]byte{oldest: whole, "snap/db": make([]byte, 1<<15)}, "db is damaged", false},
 	} {
 		dir := dataDirWith(t, 5, c.files)
-		l, err := Read(dir, t.TempDir())
+		l, err := ReadWithLog(dir, "", t.TempDir())
 		etcdtest.OK(t, err)
 		if !strings.Contains(l.Damage, c.damage) || c.damage == "" && (l.Damage != "" || l.Log.Commit != 9) {
 			t.Errorf("%s: %+v", name, l)
@@ -122,7 +122,7 @@ func TestLogBehindDatabaseIsReportedAsDamage(t *testing.T) {
 		"tail overwritten":     {logOf(entry(9), entry(10), entry(9), committedNine), 10, true},
 		"lost after snapshot":  {logOf(snapshotAtFive, committedNine), 6, true},
 	} {
-		l, err := Read(dataDirWith(t, c.applied, map[string][]byte{oldest: c.log, snapAtFive: snap}), t.TempDir())
+		l, err := ReadWithLog(dataDirWith(t, c.applied, map[string][]byte{oldest: c.log, snapAtFive: snap}), "", t.TempDir())
 		etcdtest.OK(t, err)
 		if (l.Damage != "") != c.damaged || l.Database == nil {
 			t.Errorf("%s: %+v", name, l)
@@ -145,12 +145,12 @@ func TestReadDetectsOutdatedLogOfRealMember(t *testing.T) {
 		_, err = c.Client(t).Defragment(t.Context(), c.Endpoints()[0]) // It saves the database.
 		etcdtest.OK(t, err)
 		etcdtest.OK(t, m.Kill())
-		if l, err := Read(m.DataDir(), t.TempDir()); err != nil || l.Damage != "" || l.Database.Applied < 20 {
+		if l, err := ReadWithLog(m.DataDir(), "", t.TempDir()); err != nil || l.Damage != "" || l.Database.Applied < 20 {
 			t.Errorf("as it was left: %+v, %v", l, err)
 		}
 
 		etcdtest.OK(t, os.WriteFile(file, earlier, 0o600))
-		if l, err := Read(m.DataDir(), t.TempDir()); err != nil || !strings.Contains(l.Damage, "skip new writes") {
+		if l, err := ReadWithLog(m.DataDir(), "", t.TempDir()); err != nil || !strings.Contains(l.Damage, "skip new writes") {
 			t.Errorf("with the earlier log: %+v, %v", l, err)
 		}
 	})
@@ -166,7 +166,7 @@ func TestIOErrorIsNotReportedAsDamage(t *testing.T) {
 		etcdtest.OK(t, os.RemoveAll(file))
 		etcdtest.OK(t, os.Symlink(file, file))
 
-		if l, err := Read(dir, t.TempDir()); err == nil || !strings.Contains(err.Error(), file) {
+		if l, err := ReadWithLog(dir, "", t.TempDir()); err == nil || !strings.Contains(err.Error(), file) {
 			t.Errorf("%s: %v, damage %q", name, err, l.Damage)
 		}
 	}
@@ -175,7 +175,7 @@ func TestIOErrorIsNotReportedAsDamage(t *testing.T) {
 func TestReadAllowsGlobCharactersInPath(t *testing.T) {
 	dir := dataDirWith(t, 0, map[string][]byte{oldest: logOf(committedNine)})
 	etcdtest.OK(t, os.Rename(dir, dir+"[1]"))
-	if l, err := Read(dir+"[1]", t.TempDir()); err != nil || l.Log.Commit != 9 {
+	if l, err := ReadWithLog(dir+"[1]", "", t.TempDir()); err != nil || l.Log.Commit != 9 {
 		t.Errorf("%+v, %v", l, err)
 	}
 }

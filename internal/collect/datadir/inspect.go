@@ -25,7 +25,7 @@ const (
 	Everything
 )
 
-// Inspect summarises the data of a member that may start at any moment. Unlike [Read], it takes no lock and
+// Inspect summarises the data of a member that may start at any moment. Unlike [ReadWithLog], it takes no lock and
 // makes no copy. An error means a problem on this machine or an expired context; damaged data is reported in
 // stored.
 func Inspect(ctx context.Context, dataDir, walDir string, depth Depth) (stored host.Stored, err error) {

@@ -30,7 +30,7 @@ func TestLaterOfLogAndDatabaseDecidesVersion(t *testing.T) {
 		}))
 		etcdtest.OK(t, db.Close())
 
-		d, err := Read(dir, t.TempDir())
+		d, err := ReadWithLog(dir, "", t.TempDir())
 		etcdtest.OK(t, err)
 		if got := d.wal.releases.version; got != want {
 			t.Errorf("with the entry at %d: got %s, want %s", index, got, want)

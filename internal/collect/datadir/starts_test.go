@@ -221,7 +221,7 @@ func (s *specimen) judge(d damage, random *rand.Rand) *host.Replay {
 	damaged := t.TempDir()
 	etcdtest.OK(t, os.CopyFS(damaged, os.DirFS(s.path(""))))
 
-	dir, err := Read(s.DataDir(), t.TempDir())
+	dir, err := ReadWithLog(s.DataDir(), "", t.TempDir())
 	etcdtest.OK(t, err)
 	stored := s.inspect()
 	claim := stored.DatabaseDamage + stored.LogDamage + stored.Gap

@@ -9,6 +9,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
@@ -85,9 +86,7 @@ func (s *Source) Watch(ctx context.Context, handle func(Result)) {
 			return
 		}
 		handle(r)
-		select {
-		case <-time.After(s.interval(r)):
-		case <-ctx.Done():
+		if !background.Sleep(ctx, s.interval(r)) {
 			return
 		}
 	}

@@ -112,9 +112,7 @@ func (c *Conn) AwaitHandshakeTurn(ctx context.Context) error {
 
 // greetAgain makes the second attempt. Its failure is proven if the member and this process were running meanwhile.
 func (c *Conn) greetAgain(ctx context.Context, open *link) (proven bool, err error) {
-	select {
-	case <-time.After(secondAttemptAfter):
-	case <-ctx.Done():
+	if !background.Sleep(ctx, secondAttemptAfter) {
 		return false, ctx.Err()
 	}
 

@@ -81,13 +81,10 @@ type reader struct {
 
 // Read calls visit for every etcd log line in r. now supplies the year, which syslog timestamps omit. After a
 // DamagedError, the counts and entries cover the readable part.
-func Read(r io.Reader, now time.Time, visit func(*Entry)) (Counts, error) {
-	return ReadAll(r, now, visit, func(_, _ []byte) bool { return false })
-}
-
-// ReadAll is like Read, but also passes the lines that are not from etcd to other, which reports whether it
-// recognised the line. message is the line without the host and program prefix from syslog or the journal.
-func ReadAll(r io.Reader, now time.Time, visit func(*Entry), other func(line, message []byte) bool) (Counts, error) {
+//
+// It passes the lines that are not from etcd to other, which reports whether it recognised the line. message is
+// the line without the host and program prefix from syslog or the journal.
+func Read(r io.Reader, now time.Time, visit func(*Entry), other func(line, message []byte) bool) (Counts, error) {
 	text, release, err := decompress(r)
 	if err != nil {
 		return Counts{}, err

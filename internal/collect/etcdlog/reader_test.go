@@ -29,7 +29,7 @@ func read(r io.Reader) (string, Counts, error) {
 	var all []string
 	counts, err := Read(r, time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC), func(e *Entry) {
 		all = append(all, strings.TrimSpace(fmt.Sprintf("%s %s %s %s", e.Source, e.Time.Format(time.DateTime), e.Message, e.Duration("took"))))
-	})
+	}, func(_, _ []byte) bool { return false })
 	return strings.Join(all, "\n"), counts, err
 }
 

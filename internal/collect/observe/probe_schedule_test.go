@@ -57,7 +57,7 @@ func probesAreSpread(t *testing.T) {
 	s := probeFor(t, c, often, 10)
 
 	for i, m := range f.Servers() {
-		for _, op := range Ops[:2] {
+		for _, op := range []string{OpReadLinearizable, OpReadSerializable} {
 			s.want(t, m, op, 10, 0, "")
 			for turn, at := range s.at[probed{cluster.ID(m.ID), op}] {
 				if want := time.Duration(4*turn+i) * slot / 4; at.Sub(began) != want {
@@ -129,7 +129,7 @@ func probeFrozen(t *testing.T) {
 	// A request fails for all probes that were due when it was sent: the last ones after 8 s and 5 s.
 	s.want(t, f.Server(1), OpReadSerializable, 0, 1+26, cluster.ReasonTimeout)
 	s.want(t, f.Server(1), OpReadLinearizable, 0, 1+16, cluster.ReasonTimeout)
-	for _, op := range Ops[:2] {
+	for _, op := range []string{OpReadLinearizable, OpReadSerializable} {
 		s.want(t, f.Server(0), op, 40, 0, "")
 		s.want(t, f.Server(2), op, 40, 0, "")
 	}

@@ -130,7 +130,7 @@ func probeBudget(t *testing.T, e *etcdtest.Cluster) {
 	s, _ := probe(t, c, o)
 	etcdtest.Eventually(t, startsWithin, "twenty samples of each kind and member", func() bool {
 		for _, m := range e.Members() {
-			for _, op := range Ops[:2] {
+			for _, op := range []string{OpReadLinearizable, OpReadSerializable} {
 				if len(s.times(m, op)) < turns {
 					return false
 				}
@@ -161,7 +161,7 @@ func probeBudget(t *testing.T, e *etcdtest.Cluster) {
 		t.Errorf("etcd handled %d reads for %d and %d samples", n, serializable, linearizable)
 	}
 	for _, m := range e.Members() {
-		for _, op := range Ops[:2] {
+		for _, op := range []string{OpReadLinearizable, OpReadSerializable} {
 			at := s.times(m, op)
 			if most := int(took/slot) + 1; len(at) > most {
 				t.Errorf("%s: %d samples of %s in %v, want at most %d", m.Name(), len(at), op, took, most)

@@ -20,9 +20,6 @@ const (
 	OpWrite            = "write"
 )
 
-// Ops lists the kinds of probe.
-var Ops = []string{OpReadLinearizable, OpReadSerializable, OpWrite}
-
 // ProbeSink receives the results of latency probes. It is called concurrently.
 type ProbeSink interface {
 	Probed(ProbeResult)

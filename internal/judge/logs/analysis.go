@@ -93,7 +93,7 @@ func (a *Analysis) ReadSequel(name string, r io.Reader) error {
 
 func (a *Analysis) read(name string, r io.Reader) error {
 	a.restoring = false
-	counts, err := etcdlog.ReadAll(r, a.now, a.add, a.addOtherLine)
+	counts, err := etcdlog.Read(r, a.now, a.add, a.addOtherLine)
 
 	input := Input{Name: printable(name), Lines: counts}
 	if _, partly := errors.AsType[etcdlog.DamagedError](err); partly {

@@ -43,7 +43,7 @@ func TestScheduledBenchmarkUsesDiscoveredEndpoints(t *testing.T) {
 	targets(t, c.TargetsFile, "- targets: ['"+e.Endpoints()[0]+"']\n")
 	start(t, nil, func(o *Options) {
 		o.Clusters = []config.Cluster{c}
-		o.Benchmark = jobs.Plan{Interval: time.Second, Config: benchmark.Default(), Gateway: benchmark.Gateway{URL: url}}
+		o.Benchmark = jobs.Plan{Interval: time.Second, Config: benchmark.Default(), Gateway: benchmark.GatewayOf(config.Pushgateway{URL: url})}
 		o.Benchmark.Config.Ops, o.Benchmark.Config.KeySpace = 500, 100
 	})
 	if got := <-seen; got.method != http.MethodPut || !strings.Contains(got.path, "/cluster/found") {

@@ -61,11 +61,11 @@ func (c Clients) mayIncludeOwnProbes() bool {
 }
 
 // requestRatesOf converts rates to their JSON form. It returns nil until the member's metrics have been read twice.
-func requestRatesOf(u fleet.Usage, rates []fleet.Rate) []Request {
+func requestRatesOf(u fleet.Usage, rates []cluster.Rate) []Request {
 	if !u.Requests.OK {
 		return nil
 	}
-	return lists.MapNonNil(rates, func(r fleet.Rate) Request { return Request{r.Name, round(r.PerSecond), round(r.Failed)} })
+	return lists.MapNonNil(rates, func(r cluster.Rate) Request { return Request{r.Name, round(r.PerSecond), round(r.Failed)} })
 }
 
 func rounded(v cluster.Opt[float64]) *float64 {

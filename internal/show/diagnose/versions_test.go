@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
 )
 
@@ -84,17 +83,17 @@ func TestAPIServerVersionsAffectUpgradeAdvice(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		etcd    string
-		clients []fleet.Rate
+		clients []cluster.Rate
 		other   bool   // the cluster is not used by Kubernetes
 		says    string // in the only finding about Kubernetes
 		next    string // about Kubernetes, in the next upgrade
 	}{
-		{"one version", "3.5.37", []fleet.Rate{{Name: "3.5", PerSecond: 80}}, false, "", "comes with Kubernetes 1.34 to 1.36; the API servers here are running 1.22 to 1.33."},
-		{"newer than etcd", "3.5.37", []fleet.Rate{{Name: "3.6", PerSecond: 80}}, false, "", ""},
-		{"two versions", "3.5.37", []fleet.Rate{{Name: "3.6", PerSecond: 80}, {Name: "3.5", PerSecond: 8}}, false, "Kubernetes 1.22 to 1.33 and 1.34 to 1.36", "here are running 1.22 to 1.33"},
-		{"a backup with another version", "3.5.37", []fleet.Rate{{Name: "3.6", PerSecond: 80}, {Name: "3.5", PerSecond: 0.1}, {Name: "unknown", PerSecond: 9}}, false, "", ""},
-		{"etcd is too old", "3.5.23", []fleet.Rate{{Name: "3.6", PerSecond: 80}}, false, "requires etcd 3.5.24", ""},
-		{"not Kubernetes", "3.5.23", []fleet.Rate{{Name: "3.6", PerSecond: 80}, {Name: "3.5", PerSecond: 8}}, true, "", ""},
+		{"one version", "3.5.37", []cluster.Rate{{Name: "3.5", PerSecond: 80}}, false, "", "comes with Kubernetes 1.34 to 1.36; the API servers here are running 1.22 to 1.33."},
+		{"newer than etcd", "3.5.37", []cluster.Rate{{Name: "3.6", PerSecond: 80}}, false, "", ""},
+		{"two versions", "3.5.37", []cluster.Rate{{Name: "3.6", PerSecond: 80}, {Name: "3.5", PerSecond: 8}}, false, "Kubernetes 1.22 to 1.33 and 1.34 to 1.36", "here are running 1.22 to 1.33"},
+		{"a backup with another version", "3.5.37", []cluster.Rate{{Name: "3.6", PerSecond: 80}, {Name: "3.5", PerSecond: 0.1}, {Name: "unknown", PerSecond: 9}}, false, "", ""},
+		{"etcd is too old", "3.5.23", []cluster.Rate{{Name: "3.6", PerSecond: 80}}, false, "requires etcd 3.5.24", ""},
+		{"not Kubernetes", "3.5.23", []cluster.Rate{{Name: "3.6", PerSecond: 80}, {Name: "3.5", PerSecond: 8}}, true, "", ""},
 	} {
 		v := running(c.etcd).Requests(1, c.clients...)
 		v.Kubernetes = cluster.Known(!c.other)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/alerting/rulefile"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
@@ -19,7 +20,7 @@ import (
 )
 
 // ownText has what the chart or the program replaces in bundled texts, and what YAML or Helm could misread.
-const ownText = "{{ $labels.cluster | toUpper }} «cluster:» vector(0)\n---\ndashboard_url: /d/x " + rules.RunbookBaseURL +
+const ownText = "{{ $labels.cluster | toUpper }} «cluster:» vector(0)\n---\ndashboard_url: /d/x " + rulefile.RunbookBaseURL +
 	" /etc/etcd-monitor/access/ etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml \"'#\n"
 
 // someCustomRules has each kind of change, as JSON. Turning EtcdKeysFell off leaves a group empty.

@@ -17,7 +17,7 @@ const managedValues = "preset=managed,prometheusOperator.enabled=true,apiServer.
 // The preset installs the rules that "etcd-monitor render" prints, one dashboard, and nothing else.
 func TestChartManagedPresetHasOnlyRulesAndDashboard(t *testing.T) {
 	suite.Kubernetes(t)
-	text, err := rules.PrometheusRule(rules.APIServer, rules.Links{}, rules.Manifest{})
+	text, err := rules.Manifest{}.Render(rules.APIServer, rules.Options{})
 	etcdtest.OK(t, err)
 	text, err = rules.Quotas{"": 8 << 30}.Apply(text)
 	etcdtest.OK(t, err)

@@ -88,7 +88,7 @@ func startManaged(t *testing.T) *managed {
 	m.client = &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, MaxIdleConnsPerHost: writers, DisableCompression: true}}
 	t.Cleanup(m.client.CloseIdleConnections)
 
-	text, err := rules.Rules(rules.APIServer, rules.Links{})
+	text, err := rules.Render(rules.APIServer, rules.Options{})
 	etcdtest.OK(t, err)
 	text, err = rules.Quotas{"": managedQuota}.Apply(text)
 	etcdtest.OK(t, err)

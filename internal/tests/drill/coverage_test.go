@@ -31,7 +31,7 @@ var aboutData = regexp.MustCompile(`Member|Learner|FaultTolerance|Database|Compa
 func drilledRunbooks(t *testing.T) []string {
 	var names []string
 	for _, file := range rules.Names {
-		text, err := rules.Rules(file, rules.Links{})
+		text, err := rules.Render(file, rules.Options{})
 		etcdtest.OK(t, err)
 		var content struct {
 			Groups []struct {

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/alerting/rulefile"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
-	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
 func bundledAlerts(t *testing.T) []rule {
@@ -40,7 +40,7 @@ func TestCheckCatalogueRefersToExistingAlerts(t *testing.T) {
 			}
 		}
 
-		if c.Alert != "" && !strings.HasPrefix(check.RunbookURL(c.Alert), rules.RunbookBaseURL) {
+		if c.Alert != "" && !strings.HasPrefix(check.RunbookURL(c.Alert), rulefile.RunbookBaseURL) {
 			t.Errorf("the runbook of %s is not where the rules look for it", c.ID)
 		}
 	}

@@ -17,12 +17,12 @@ import (
 // The binary contains the files of the directory rules.
 func TestEmbeddedRulesMatchRuleFiles(t *testing.T) {
 	for name, file := range map[string]string{rules.Exporter: "etcd-monitor.rules.yml", rules.Native: "etcd-native.rules.yml", rules.APIServer: apiServerRules} {
-		got, err := rules.Rules(name, rules.Links{})
+		got, err := rules.Render(name, rules.Options{})
 		if err != nil || string(got) != read(t, file) {
 			t.Errorf("%s is not %s: %v", name, file, err)
 		}
 	}
-	if _, err := rules.Rules("mixin", rules.Links{}); err == nil {
+	if _, err := rules.Render("mixin", rules.Options{}); err == nil {
 		t.Error("unknown rules are accepted")
 	}
 	all, err := rules.Templates()
@@ -33,11 +33,11 @@ func TestEmbeddedRulesMatchRuleFiles(t *testing.T) {
 
 func TestRunbookAndDashboardURLsCanBeOverridden(t *testing.T) {
 	for _, name := range rules.Names {
-		before, err := rules.Rules(name, rules.Links{})
+		before, err := rules.Render(name, rules.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := rules.Rules(name, rules.Links{Runbooks: "https://wiki.example.com/etcd", Dashboards: "http://grafana:3000/g/"})
+		got, err := rules.Render(name, rules.Options{Links: rules.Links{Runbooks: "https://wiki.example.com/etcd", Dashboards: "http://grafana:3000/g/"}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -56,10 +56,10 @@ func TestRunbookAndDashboardURLsCanBeOverridden(t *testing.T) {
 		"runbooks", "/runbooks/", "ftp://x/", "https://", "https://u:p@x/", "https://x/?a=b", "https://x/#a", "https://x/{{ .Value }}",
 		"https://x/'", "https://x/ y", "https://x/\ny", "https://x/: y",
 	} {
-		if _, err := rules.Rules(rules.Exporter, rules.Links{Runbooks: bad}); err == nil {
+		if _, err := rules.Render(rules.Exporter, rules.Options{Links: rules.Links{Runbooks: bad}}); err == nil {
 			t.Errorf("runbooks at %q are accepted", bad)
 		}
-		if _, err := rules.Rules(rules.Exporter, rules.Links{Dashboards: bad}); err == nil {
+		if _, err := rules.Render(rules.Exporter, rules.Options{Links: rules.Links{Dashboards: bad}}); err == nil {
 			t.Errorf("dashboards at %q are accepted", bad)
 		}
 	}
@@ -100,12 +100,12 @@ func decode(t *testing.T, text []byte) map[string]any {
 // so do the copies in deploy/kubernetes.
 func TestPrometheusRuleObjectsMatchRuleFiles(t *testing.T) {
 	for name, file := range map[string]string{rules.Exporter: "prometheusrule.yaml", rules.Native: "prometheusrule-native.yaml"} {
-		got, err := rules.PrometheusRule(name, rules.Links{}, rules.Manifest{})
+		got, err := rules.Manifest{}.Render(name, rules.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
 		golden.Check(t, filepath.Join("../deploy/kubernetes", file), got)
-		plain, err := rules.Rules(name, rules.Links{})
+		plain, err := rules.Render(name, rules.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -116,7 +116,7 @@ func TestPrometheusRuleObjectsMatchRuleFiles(t *testing.T) {
 		}
 	}
 	m := rules.Manifest{Name: "x", Namespace: "monitoring", Labels: map[string]string{"release": "1.0", "a.b/c": ""}}
-	got, err := rules.PrometheusRule(rules.Exporter, rules.Links{}, m)
+	got, err := m.Render(rules.Exporter, rules.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -128,7 +128,7 @@ func TestPrometheusRuleObjectsMatchRuleFiles(t *testing.T) {
 	// Kubernetes reads YAML 1.1, in which words such as "no" are not strings either.
 	for _, word := range []string{"2024", "1e3", "null", "true", "no"} {
 		m := rules.Manifest{Name: word, Namespace: word, Labels: map[string]string{word: word}}
-		got, err := rules.PrometheusRule(rules.Native, rules.Links{}, m)
+		got, err := m.Render(rules.Native, rules.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -141,7 +141,7 @@ func TestPrometheusRuleObjectsMatchRuleFiles(t *testing.T) {
 	for _, bad := range []rules.Manifest{
 		{Name: "X"}, {Name: "a\nb"}, {Namespace: "a b"}, {Labels: map[string]string{"a b": ""}}, {Labels: map[string]string{"a": "b\nc"}},
 	} {
-		if _, err := rules.PrometheusRule(rules.Exporter, rules.Links{}, bad); err == nil {
+		if _, err := bad.Render(rules.Exporter, rules.Options{}); err == nil {
 			t.Errorf("%+v is accepted", bad)
 		}
 	}

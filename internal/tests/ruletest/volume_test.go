@@ -20,7 +20,7 @@ import (
 const volumeRules = "data-volume.yml"
 
 // oddText has everything that a step of the rendering looks for, or that YAML, templates or PromQL treat specially.
-const oddText = `a'b"c\d #{{ $1 }} %q «cluster:» job="node" "default" /etc/etcd-monitor/etcd-monitor.yml ` + rules.RunbookBaseURL
+const oddText = `a'b"c\d #{{ $1 }} %q «cluster:» job="node" "default" /etc/etcd-monitor/etcd-monitor.yml ` + rulefile.RunbookBaseURL
 
 func TestVolumeAlertsTakeTheirIdentityFromTheConfiguration(t *testing.T) {
 	suite.Rules(t)

@@ -199,7 +199,7 @@ func processGroup(d cluster.Digest) factGroup {
 	return g
 }
 
-func clientGroup(d cluster.Digest, versions []fleet.Rate) factGroup {
+func clientGroup(d cluster.Digest, versions []cluster.Rate) factGroup {
 	g := factGroup{Name: "Clients"}
 	for _, v := range versions {
 		g.add("Client version "+v.Name, diagnose.FormatRate(v.PerSecond)+"/s", "requests")
@@ -242,7 +242,7 @@ func certificateGroup(view *fleet.View, m *cluster.Member, now time.Time) factGr
 }
 
 // methodStatsOf adds up the requests by method.
-func methodStatsOf(d cluster.Digest, recent []fleet.Rate) []methodStats {
+func methodStatsOf(d cluster.Digest, recent []cluster.Rate) []methodStats {
 	type sum struct{ all, failed float64 }
 	sums := map[string]*sum{}
 	for _, v := range d.Values {
@@ -265,7 +265,7 @@ func methodStatsOf(d cluster.Digest, recent []fleet.Rate) []methodStats {
 	var calls []methodStats
 	for _, m := range methods[:min(len(methods), maxShownMethods)] {
 		c := methodStats{Method: m, Answered: formatCount(sums[m].all), Failed: formatCount(sums[m].failed)}
-		if i := slices.IndexFunc(recent, func(r fleet.Rate) bool { return r.Name == m }); i >= 0 {
+		if i := slices.IndexFunc(recent, func(r cluster.Rate) bool { return r.Name == m }); i >= 0 {
 			c.Rate = diagnose.FormatRate(recent[i].PerSecond)
 		}
 		calls = append(calls, c)
