@@ -39,11 +39,6 @@ func (r *Regexp) FindAllStringSubmatch(s string, n int) [][]string {
 	return r.compiled().FindAllStringSubmatch(s, n)
 }
 
-// FindIndex calls [regexp.Regexp.FindIndex].
-func (r *Regexp) FindIndex(b []byte) []int {
-	return r.compiled().FindIndex(b)
-}
-
 // FindString calls [regexp.Regexp.FindString].
 func (r *Regexp) FindString(s string) string {
 	return r.compiled().FindString(s)

@@ -16,9 +16,6 @@ func UnlockedCondition(dataDir string) string {
 	return fmt.Sprintf("[ ! -e %[1]s ] || flock -n %[1]s true", quoted(dataDir+"/member/snap/db"))
 }
 
-// LogInPlace returns the lines of [RequireNoExternalWAL] wrapped in a [Script].
-func (s Site) LogInPlace() []string { return Script(RequireNoExternalWAL(s)...) }
-
 // RequireNoExternalWAL returns script lines that fail if the member is known to have WAL files outside its data
 // directory. etcd would replay that WAL on top of different data.
 func RequireNoExternalWAL(s Site) []string {
