@@ -91,7 +91,7 @@ func TestReleaseDebInstallsUpgradesAndUninstalls(t *testing.T) {
 
 func TestReleaseDebRestartsOnlyWithAcceptedConfiguration(t *testing.T) {
 	s := startServer(t, map[string]string{})
-	s.sh("dpkg --install /srv/etcd-monitor.deb && systemctl enable --now etcd-monitor etcd-backup.timer && cp /etc/etcd-monitor/etcd-monitor.yml /srv/good.yml")
+	s.sh("dpkg --install /srv/etcd-monitor.deb && systemctl enable --now etcd-monitor etcd-backup.timer && cp -p /etc/etcd-monitor/etcd-monitor.yml /srv/good.yml")
 	const dropIn = "/etc/systemd/system/etcd-monitor.service.d/override.conf"
 	s.seesQuorum("default")
 
@@ -108,6 +108,7 @@ func TestReleaseDebRestartsOnlyWithAcceptedConfiguration(t *testing.T) {
 			" && systemctl daemon-reload && systemctl restart etcd-monitor"},
 		{change: "echo 'ARGS=' >/etc/default/etcd-monitor"},
 	} {
+		t.Log(c.change)
 		s.sh("mkdir -p $(dirname " + dropIn + ") && " + c.change)
 		s.seesQuorum("default")
 		before := s.sh("systemctl show --property=MainPID etcd-monitor")
