@@ -48,7 +48,7 @@ var requesting = regexp.MustCompile(`(?:^|\.)(` + strings.Join([]string{
 	`http\.(?:NewRequest\w*|Get|Head|Post\w*|DefaultClient)`, `[cC]lient\.(?:Get|Head|Post\w*)`, `webclient\.New`,
 	`net\.Dial(?:Timeout|TCP|UDP|Unix)?`, `tls\.Dial\w*`, `DialContext`, `HandshakeContext`, `Lookup(?:SRV|Host|IP\w*|NetIP|TXT|CNAME|Addr)`,
 	`sql\.Open\w*`, `stdlib\.OpenDB`, `pgx\.Connect\w*`, `push\.New`, `prometheus\.(?:Query\w*|Series|LabelValues)`, `minio\.New\w*`,
-	`(?:sts|sso)\.New\w*`,
+	`RetrieveWithCredContext`,
 	`oidc\.New(?:Provider|RemoteKeySet)`, `Exchange`, `UserInfo`, `smtp\.\w+`, `exec\.Command\w*`,
 }, "|") + `)$`)
 

@@ -51,7 +51,7 @@ var owners = []owner{
 	{library: "github.com/prometheus/alertmanager/api/v2", packages: "internal/show/alert", instead: "internal/show/alert"},
 	{library: "github.com/yuin/goldmark", instead: "HTML that make generate renders"},
 	{library: "github.com/minio/minio-go", packages: "internal/keep/backup/objectstore internal/keep/backup/objectstore/access", instead: "a backup.Backend"},
-	{library: "github.com/aws", packages: "internal/keep/backup/objectstore/access", instead: "an access.Store"},
+	{library: "github.com/aws", instead: "an access.Store, which takes less memory"},
 	{library: "github.com/jackc/pgx", packages: "internal/keep/store/sql internal/testsupport/postgrestest", instead: "internal/keep/store"},
 	{library: "modernc.org/sqlite", packages: "internal/keep/store/sql", instead: "internal/keep/store"},
 	{library: "github.com/klauspost/compress", packages: "internal/keep/backup internal/base/compress internal/collect/etcdlog", instead: "backup.FindDatabase or compress.Coding"},

@@ -5,14 +5,14 @@
 // Amazon S3 instead of the user's store. Errors never contain a value from a profile or the output
 // of a program.
 //
-// The AWS SDK sends the requests for roles and SSO logins, and minio-go sends those for the role of
-// a container or machine. The choice of the source is ours, because both libraries were tried:
+// minio-go's providers send the requests for roles, web identities, containers and machines. The rest is ours,
+// because two libraries were tried:
 //
-//   - With the SDK's config package (v1.33.9) linked, three members on 32 processors take 50.5 to 51.3 MB of
+//   - With the AWS SDK's config package (v1.33.9) linked, three members on 32 processors take 50.5 to 51.3 MB of
 //     resident memory. The limit is 50 MB.
 //   - minio-go's reader of the files (v7.4.1) cuts a secret key at "#", returns empty keys for a role or for names in
 //     upper case, and quotes a malformed line with its secret. It cannot run a credential_process that is quoted or
-//     has no arguments.
+//     has no arguments. Its SSO login is part of that reader.
 package access
 
 import (

@@ -62,6 +62,17 @@ func (s setup) find(t *testing.T) Store {
 	return store
 }
 
+// profiles installs the setup, and reads its files.
+func (s setup) profiles(t *testing.T) *profiles {
+	t.Helper()
+	s.install(t)
+	p, err := loadProfiles(s.own)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p
+}
+
 // write writes a file below ~/.aws.
 func write(t *testing.T, name, text string) {
 	t.Helper()
@@ -285,9 +296,9 @@ func TestSTSEndpointSelection(t *testing.T) {
 		"AWS_ENDPOINT_URL=https://all/":                                 "https://all",
 		"AWS_ENDPOINT_URL=https://all AWS_ENDPOINT_URL_STS=https://sts": "https://sts",
 	} {
-		store := setup{config: keeper + "source_profile = default\n" + pair("person"), variables: variables}.find(t)
-		if got := addresses(store); got != want+"/" {
-			t.Errorf("%s: %s", variables, got)
+		p := setup{config: keeper, variables: variables}.profiles(t)
+		if got, err := p.tokenService(p.selected.section["role_arn"]); got != want {
+			t.Errorf("%s: %s, %v", variables, got, err)
 		}
 	}
 }

@@ -3,7 +3,6 @@ package access
 import (
 	"context"
 	"crypto/sha1"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -40,6 +39,9 @@ func startIssuer(t *testing.T) *issuer {
 	return i
 }
 
+// namespace is the attribute of the root element in every response of STS.
+const namespace = ` xmlns="https://sts.amazonaws.com/doc/2011-06-15/"`
+
 var signedBy = regexp.MustCompile(`Credential=(\w+)/\d+/([\w-]+)/sts/`)
 
 func (i *issuer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -60,7 +62,7 @@ func (i *issuer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case i.instead != nil:
 		i.instead(w, r)
 	case action != "":
-		fmt.Fprintf(w, "<%[1]sResponse><%[1]sResult><Credentials><AccessKeyId>%[2]s</AccessKeyId><SecretAccessKey>%[3]s</SecretAccessKey>"+
+		fmt.Fprintf(w, "<%[1]sResponse"+namespace+"><%[1]sResult><Credentials><AccessKeyId>%[2]s</AccessKeyId><SecretAccessKey>%[3]s</SecretAccessKey>"+
 			"<SessionToken>token-%[2]s</SessionToken><Expiration>%[4]s</Expiration></Credentials></%[1]sResult></%[1]sResponse>",
 			action, r.FormValue("RoleArn"), secret, end.Format(time.RFC3339))
 	case r.URL.Path == "/federation/credentials":
@@ -87,21 +89,6 @@ func (i *issuer) seen() string {
 	all := strings.Join(i.requests, ", ")
 	i.requests = nil
 	return all
-}
-
-// offline is a transport that notes addresses, and opens no connection.
-type offline []string
-
-func (o *offline) RoundTrip(r *http.Request) (*http.Response, error) {
-	*o = append(*o, r.URL.Scheme+"://"+r.URL.Host+r.URL.Path)
-	return nil, errors.New("offline")
-}
-
-// addresses returns where a store would ask for its keys.
-func addresses(store Store) string {
-	var asked offline
-	store.Keys.RetrieveWithCredContext(&credentials.CredContext{Client: &http.Client{Transport: &asked}})
-	return strings.Join(asked, " ")
 }
 
 const (
@@ -133,9 +120,11 @@ func TestEachSourceFetchesAndCachesKeys(t *testing.T) {
 			setup{config: keeper + "credential_source = Environment", variables: keysInVariables + " AWS_SESSION_TOKEN=t", own: config.ObjectStore{Profile: "default"}},
 			"keeper", "/ t variable@us-east-1 keeper night",
 		},
-		"source in container": {setup{config: keeper + "credential_source = EcsContainer", variables: inContainer}, "keeper", "/container, / container@us-east-1 keeper night"},
-		"source in machine":   {setup{config: keeper + "credential_source = Ec2InstanceMetadata"}, "keeper", metadata + ", / machine@us-east-1 keeper night"},
-		"web identity":        {setup{config: keeper + "web_identity_token_file = ~/.aws/token"}, "keeper", "/ keeper night jwt"},
+		"source in container":          {setup{config: keeper + "credential_source = EcsContainer", variables: inContainer}, "keeper", "/container, / container@us-east-1 keeper night"},
+		"source in machine":            {setup{config: keeper + "credential_source = Ec2InstanceMetadata"}, "keeper", metadata + ", / machine@us-east-1 keeper night"},
+		"web identity":                 {setup{config: keeper + "web_identity_token_file = ~/.aws/token"}, "keeper", "/ keeper night jwt"},
+		"web identity with a duration": {setup{config: keeper + "web_identity_token_file = ~/.aws/token\nduration_seconds = 900"}, "keeper", "/ keeper night 900 jwt"},
+		"global region":                {setup{config: keeper + "source_profile = person\nregion = aws-global", credentials: person}, "keeper", "/ person@us-east-1 keeper night"},
 		"web identity in variables": {
 			setup{credentials: "[default]\n" + pair("file"), variables: "AWS_WEB_IDENTITY_TOKEN_FILE=~/.aws/token AWS_ROLE_ARN=pod AWS_ROLE_SESSION_NAME=day"},
 			"pod", "/ pod day jwt",
@@ -195,11 +184,11 @@ func TestSTSErrorsAreReportedWithoutSecrets(t *testing.T) {
 		return func(w http.ResponseWriter, _ *http.Request) { http.Error(w, body, status) }
 	}
 	for want, answer := range map[string]http.HandlerFunc{
-		"Value '<ExternalId>' is wrong (ValidationError)": text(400, "<ErrorResponse><Error><Code>ValidationError</Code><Message>Value '"+secret+"' is wrong</Message></Error></ErrorResponse>"),
+		"Value '<ExternalId>' is wrong (ValidationError)": text(400, "<ErrorResponse"+namespace+"><Error><Code>ValidationError</Code><Message>Value '"+secret+"' is wrong</Message></Error></ErrorResponse>"),
 		"no (NotImplemented)":                             text(501, "<Error><Code>NotImplemented</Code><Message>no</Message></Error>"),
-		"AccessKeyId or SecretAccessKey is missing":       text(200, "<AssumeRoleResponse><AssumeRoleResult><Credentials/></AssumeRoleResult></AssumeRoleResponse>"),
+		"AccessKeyId or SecretAccessKey is missing":       text(200, "<AssumeRoleResponse"+namespace+"><AssumeRoleResult><Credentials/></AssumeRoleResult></AssumeRoleResponse>"),
 		"did not return a valid STS response":             text(200, "<AssumeRoleResponse/>"),
-		"valid STS response (HTTP status 200)":            text(200, "<a><AssumeRoleResult><Credentials><Expiration>"+secret+"</Expiration></Credentials></AssumeRoleResult></a>"),
+		"valid STS response (HTTP status 200)":            text(200, "<AssumeRoleResponse"+namespace+"><AssumeRoleResult><Credentials><Expiration>"+secret+"</Expiration>"),
 		"the response has more than":                      text(200, strings.Repeat(" ", maxResponseSize+1)),
 		"HTTP status 200":                                 text(200, secret),
 		"HTTP status 307":                                 http.RedirectHandler(elsewhere.url, http.StatusTemporaryRedirect).ServeHTTP,
@@ -215,6 +204,18 @@ func TestSTSErrorsAreReportedWithoutSecrets(t *testing.T) {
 	}
 }
 
+func TestWebIdentityErrorsHideTheToken(t *testing.T) {
+	i := startIssuer(t)
+	i.answer(func(w http.ResponseWriter, r *http.Request) {
+		http.Error(w, "<ErrorResponse"+namespace+"><Error><Code>Invalid</Code><Message>"+r.FormValue("WebIdentityToken")+"</Message></Error></ErrorResponse>", 400)
+	})
+	store := setup{config: keeper + "web_identity_token_file = ~/.aws/token", variables: i.variables}.find(t)
+	write(t, "token", secret)
+
+	_, err := store.Keys.Retrieve()
+	wantError(t, err, "<WebIdentityToken> (Invalid)")
+}
+
 // loggedIn returns a store whose keys come from IAM Identity Center.
 func loggedIn(t *testing.T, region, variables string) Store {
 	t.Helper()
@@ -225,8 +226,8 @@ func loggedIn(t *testing.T, region, variables string) Store {
 
 func TestSSOPortalHostDependsOnRegion(t *testing.T) {
 	for region, want := range map[string]string{"eu-west-1": "eu-west-1.amazonaws.com", "cn-north-1": "cn-north-1.amazonaws.com.cn"} {
-		if got := addresses(loggedIn(t, region, "")); got != "https://portal.sso."+want+"/federation/credentials" {
-			t.Errorf("%s: %s", region, got)
+		if got, err := (setup{}).profiles(t).serviceURL("sso", "portal.sso", newSetting("sso_region", region)); got != "https://portal.sso."+want {
+			t.Errorf("%s: %s, %v", region, got, err)
 		}
 	}
 }

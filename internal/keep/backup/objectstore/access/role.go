@@ -1,18 +1,15 @@
 package access
 
 import (
-	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"strconv"
 	"strings"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
-	awsxml "github.com/aws/aws-sdk-go-v2/aws/protocol/xml"
-	"github.com/aws/aws-sdk-go-v2/service/sts"
-	"github.com/aws/aws-sdk-go-v2/service/sts/types"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
@@ -23,6 +20,8 @@ const (
 	maxTokenSize = 64 << 10
 	// defaultRegion is the signing region if none is configured.
 	defaultRegion = "us-east-1"
+	// globalRegion is the AWS CLI's name for the endpoints that belong to no region.
+	globalRegion = "aws-global"
 )
 
 // assumeRoleSource returns a source that assumes a profile's role, using the keys from its source_profile or credential_source.
@@ -40,16 +39,14 @@ func (p *profiles) assumeRoleSource(of profile, via []string) (source, error) {
 	if err != nil {
 		return nil, err
 	}
-	if id := of.section["external_id"].value; id != "" {
-		call.input.ExternalId = &id
-	}
+	call.options.ExternalID = of.section["external_id"].value
 
 	return withValidation(arn, func(ctx context.Context, client *http.Client) (credentials.Value, error) {
 		keys, err := sourceKeys(ctx, client)
 		if err != nil {
 			return credentials.Value{}, err
 		}
-		return call.assumeWithKeys(ctx, newRecordingClient(client), keys)
+		return call.assumeWithKeys(ctx, client, keys)
 	}), nil
 }
 
@@ -80,16 +77,14 @@ func (p *profiles) webIdentity(file, arn, session, duration setting) (source, er
 		if err != nil {
 			return credentials.Value{}, textfile.Reason(err)
 		}
-		return call.assumeWithToken(ctx, newRecordingClient(client), strings.TrimSpace(string(token)))
+		return call.assumeWithToken(ctx, client, strings.TrimSpace(string(token)))
 	}), nil
 }
 
-// stsCall is a request to the Security Token Service (STS). The SDK's providers (stscreds) are not used,
-// because they would shorten a session to 15 minutes and panic if a response lacks a field.
+// stsCall is a request to the Security Token Service (STS).
 type stsCall struct {
-	service service
-	region  string // signing region
-	input   sts.AssumeRoleInput
+	url     string
+	options credentials.STSAssumeRoleOptions // without keys
 }
 
 // newCall prepares a request for the keys of a role.
@@ -97,87 +92,95 @@ func (p *profiles) newCall(arn, session, duration setting) (*stsCall, error) {
 	if arn.value == "" {
 		return nil, arn.errorf("is empty: put the value on the same line as the name")
 	}
-	input := sts.AssumeRoleInput{RoleArn: &arn.value, RoleSessionName: new(cmp.Or(session.value, fmt.Sprintf("etcd-monitor-%d", wallClockNow().Unix())))}
+	options := credentials.STSAssumeRoleOptions{
+		RoleARN:         arn.value,
+		RoleSessionName: cmp.Or(session.value, fmt.Sprintf("etcd-monitor-%d", wallClockNow().Unix())),
+		Location:        p.region().value,
+	}
+	if options.Location == "" || options.Location == globalRegion {
+		options.Location = defaultRegion
+	}
 	if duration.isSet() {
-		seconds, err := strconv.ParseInt(duration.value, 10, 32)
+		seconds, err := strconv.Atoi(duration.value)
 		if err != nil || seconds <= 0 {
 			return nil, duration.errorf("must be a number of seconds, such as 3600")
 		}
-		input.DurationSeconds = new(int32(seconds))
+		options.DurationSeconds = seconds
 	}
 
-	s, err := p.tokenService(arn)
-	return &stsCall{service: s, region: cmp.Or(p.region().value, defaultRegion), input: input}, err
+	url, err := p.tokenService(arn)
+	return &stsCall{url: url, options: options}, err
 }
 
 // tokenService returns the STS endpoint at which to assume a role.
-func (p *profiles) tokenService(arn setting) (service, error) {
+func (p *profiles) tokenService(arn setting) (string, error) {
 	store, _, err := p.storeEndpoint()
 	if err != nil {
-		return service{}, err
+		return "", err
 	}
 	configured, err := p.endpoint("sts")
 	if err != nil {
-		return service{}, err
+		return "", err
 	}
 
 	// If the store is not Amazon S3, require an STS endpoint, so that the store's keys or tokens are not sent
 	// to Amazon. A role from environment variables is exempt, because EKS sets those variables.
 	if !configured.isSet() && !amazonHost.MatchString(store.Hostname()) && arn.at != "" {
-		return service{}, arn.errorf("requires an STS endpoint for %s: set AWS_ENDPOINT_URL_STS (often the same URL as the object store)", store.Host)
+		return "", arn.errorf("requires an STS endpoint for %s: set AWS_ENDPOINT_URL_STS (often the same URL as the object store)", store.Host)
 	}
-	return p.service("sts", p.region())
-}
-
-// client returns an STS client that does not retry, because the store's client already does.
-func (c *stsCall) client(x *recordingClient) *sts.Client {
-	options := sts.Options{BaseEndpoint: c.service.url, Region: c.service.region, HTTPClient: x, Retryer: aws.NopRetryer{}}
-	return sts.New(options, sts.WithSigV4SigningRegion(c.region))
+	return p.serviceURL("sts", "sts", p.region())
 }
 
 // assumeWithKeys assumes the role, signing the request with the given keys.
-func (c *stsCall) assumeWithKeys(ctx context.Context, x *recordingClient, keys credentials.Value) (credentials.Value, error) {
-	answer, err := c.client(x).AssumeRole(ctx, &c.input, func(o *sts.Options) {
-		o.Credentials = aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) {
-			return aws.Credentials{AccessKeyID: keys.AccessKeyID, SecretAccessKey: keys.SecretAccessKey, SessionToken: keys.SessionToken}, nil
-		})
-	})
-	if err != nil || answer.Credentials == nil {
-		return credentials.Value{}, c.maskedError(x, keys, "")
-	}
-	return keysFromSTS(answer.Credentials), nil
+func (c *stsCall) assumeWithKeys(ctx context.Context, client *http.Client, keys credentials.Value) (credentials.Value, error) {
+	role := &credentials.STSAssumeRole{STSEndpoint: c.url, Options: c.options}
+	role.Options.AccessKey, role.Options.SecretKey, role.Options.SessionToken = keys.AccessKeyID, keys.SecretAccessKey, keys.SessionToken
+	return c.retrieve(ctx, client, role, keys, "")
 }
 
 // assumeWithToken assumes the role with a web identity.
-func (c *stsCall) assumeWithToken(ctx context.Context, x *recordingClient, token string) (credentials.Value, error) {
-	answer, err := c.client(x).AssumeRoleWithWebIdentity(ctx, &sts.AssumeRoleWithWebIdentityInput{
-		RoleArn: c.input.RoleArn, RoleSessionName: c.input.RoleSessionName, DurationSeconds: c.input.DurationSeconds, WebIdentityToken: &token,
-	})
-	if err != nil || answer.Credentials == nil {
-		return credentials.Value{}, c.maskedError(x, credentials.Value{}, token)
+func (c *stsCall) assumeWithToken(ctx context.Context, client *http.Client, token string) (credentials.Value, error) {
+	role := &credentials.STSWebIdentity{STSEndpoint: c.url, RoleARN: c.options.RoleARN}
+	role.GetWebIDTokenExpiry = func() (*credentials.WebIdentityToken, error) {
+		return &credentials.WebIdentityToken{Token: token, Expiry: c.options.DurationSeconds}, nil
 	}
-	return keysFromSTS(answer.Credentials), nil
+
+	naming := *client
+	naming.Transport = sessionNamer{name: c.options.RoleSessionName, next: client.Transport}
+	return c.retrieve(ctx, &naming, role, credentials.Value{}, token)
 }
 
-// keysFromSTS converts the credentials in an STS response to minio-go's type.
-func keysFromSTS(c *types.Credentials) credentials.Value {
-	return credentials.Value{
-		AccessKeyID: aws.ToString(c.AccessKeyId), SecretAccessKey: aws.ToString(c.SecretAccessKey),
-		SessionToken: aws.ToString(c.SessionToken), Expiration: aws.ToTime(c.Expiration),
-	}
+// sessionNamer puts the name of the session into a request of [credentials.STSWebIdentity], which has no field
+// for it. A role's trust policy can require that name.
+type sessionNamer struct {
+	name string
+	next http.RoundTripper
 }
 
-// maskedError returns the error for a failed call, with the given keys and token masked.
-func (c *stsCall) maskedError(x *recordingClient, keys credentials.Value, token string) error {
-	if x.err != nil {
-		return x.err
+func (s sessionNamer) RoundTrip(r *http.Request) (*http.Response, error) {
+	r = r.Clone(r.Context())
+	if err := errors.Join(r.ParseForm(), r.Body.Close()); err != nil {
+		return nil, err
 	}
-	for _, likeS3 := range []bool{false, true} { // a store without STS returns an S3-style error
-		if e, err := awsxml.GetErrorResponseComponents(bytes.NewReader(x.body), likeS3); err == nil && e.Code != "" {
-			return fmt.Errorf("%s rejected the request: %s (%s)", x.host, c.mask(e.Message, keys, token), e.Code)
-		}
+
+	r.PostForm.Set("RoleSessionName", s.name)
+	form := r.PostForm.Encode()
+	r.Body, r.GetBody, r.ContentLength = io.NopCloser(strings.NewReader(form)), nil, int64(len(form))
+	return s.next.RoundTrip(r)
+}
+
+// retrieve asks for the role's keys. Its errors mask the keys and the token that the request carries.
+func (c *stsCall) retrieve(ctx context.Context, client *http.Client, role credentials.Provider, keys credentials.Value, token string) (credentials.Value, error) {
+	client, x := record(client)
+	issued, err := role.RetrieveWithCredContext(&credentials.CredContext{Client: client, Context: ctx})
+	if err == nil || x.err != nil {
+		return issued, x.err
 	}
-	return fmt.Errorf("%s did not return a valid STS response (HTTP status %d): check AWS_ENDPOINT_URL_STS", x.host, x.status)
+
+	if refusal, ok := errors.AsType[credentials.ErrorResponse](err); ok && refusal.STSError.Code != "" {
+		return credentials.Value{}, fmt.Errorf("%s rejected the request: %s (%s)", x.host, c.mask(refusal.STSError.Message, keys, token), refusal.STSError.Code)
+	}
+	return credentials.Value{}, fmt.Errorf("%s did not return a valid STS response (HTTP status %d): check AWS_ENDPOINT_URL_STS", x.host, x.status)
 }
 
 // mask returns the first line of an STS error message, with the values from the request replaced by their
@@ -190,9 +193,9 @@ func (c *stsCall) mask(message string, keys credentials.Value, token string) str
 		}
 	}
 	add(token, "WebIdentityToken")
-	add(*c.input.RoleArn, "RoleArn")
-	add(aws.ToString(c.input.ExternalId), "ExternalId")
-	add(*c.input.RoleSessionName, "RoleSessionName")
+	add(c.options.RoleARN, "RoleArn")
+	add(c.options.ExternalID, "ExternalId")
+	add(c.options.RoleSessionName, "RoleSessionName")
 	add(keys.SessionToken, "SessionToken")
 	add(keys.AccessKeyID, "AccessKeyId")
 

@@ -9,10 +9,9 @@ import (
 	"fmt"
 	"io/fs"
 	"net/http"
+	"net/url"
 	"time"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/service/sso"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
@@ -44,7 +43,7 @@ func (p *profiles) ssoSource(of profile) (source, error) {
 			"set sso_role_name, sso_account_id, sso_region, and either sso_session or sso_start_url")
 	}
 
-	portal, err := p.service("sso", region)
+	portal, err := p.serviceURL("sso", "portal.sso", region)
 	if err != nil {
 		return nil, err
 	}
@@ -54,7 +53,7 @@ func (p *profiles) ssoSource(of profile) (source, error) {
 		if err != nil {
 			return credentials.Value{}, err
 		}
-		return fetchSSOKeys(ctx, newRecordingClient(client), portal, &sso.GetRoleCredentialsInput{AccessToken: &token, AccountId: &account.value, RoleName: &role.value})
+		return fetchSSOKeys(ctx, client, portal, token, url.Values{"account_id": {account.value}, "role_name": {role.value}})
 	}), nil
 }
 
@@ -75,9 +74,26 @@ func loginToken(login string) (string, error) {
 }
 
 // fetchSSOKeys exchanges an SSO token for access keys at the IAM Identity Center portal.
-func fetchSSOKeys(ctx context.Context, x *recordingClient, portal service, input *sso.GetRoleCredentialsInput) (credentials.Value, error) {
-	client := sso.New(sso.Options{BaseEndpoint: portal.url, Region: portal.region, HTTPClient: x, Retryer: aws.NopRetryer{}})
-	answer, err := client.GetRoleCredentials(ctx, input)
+func fetchSSOKeys(ctx context.Context, client *http.Client, portal, token string, role url.Values) (credentials.Value, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, portal+"/federation/credentials?"+role.Encode(), http.NoBody)
+	if err != nil {
+		return credentials.Value{}, errors.New("the portal's address is invalid: check sso_region and AWS_ENDPOINT_URL_SSO")
+	}
+	request.Header.Set("X-Amz-Sso_bearer_token", token)
+
+	var answer struct {
+		RoleCredentials *struct {
+			AccessKeyID, SecretAccessKey, SessionToken string
+			Expiration                                 int64 // Unix milliseconds
+		}
+	}
+	client, x := record(client)
+	response, err := client.Do(request)
+	if err == nil {
+		defer response.Body.Close()
+		err = json.NewDecoder(response.Body).Decode(&answer)
+	}
+
 	switch {
 	case x.err != nil:
 		return credentials.Value{}, x.err
@@ -91,7 +107,6 @@ func fetchSSOKeys(ctx context.Context, x *recordingClient, portal service, input
 
 	got := answer.RoleCredentials
 	return credentials.Value{
-		AccessKeyID: aws.ToString(got.AccessKeyId), SecretAccessKey: aws.ToString(got.SecretAccessKey),
-		SessionToken: aws.ToString(got.SessionToken), Expiration: time.UnixMilli(got.Expiration),
+		AccessKeyID: got.AccessKeyID, SecretAccessKey: got.SecretAccessKey, SessionToken: got.SessionToken, Expiration: time.UnixMilli(got.Expiration),
 	}, nil
 }
