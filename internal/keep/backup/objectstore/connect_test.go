@@ -217,8 +217,8 @@ func TestProfileProvidesEndpointCAAndRole(t *testing.T) {
 			store.ServeHTTP(w, r)
 			return
 		}
-		fmt.Fprintf(w, `<AssumeRoleResponse xmlns="https://sts.amazonaws.com/doc/2011-06-15/"><AssumeRoleResult><Credentials>`+
-			"<AccessKeyId>%s</AccessKeyId><SecretAccessKey>%s</SecretAccessKey></Credentials></AssumeRoleResult></AssumeRoleResponse>", s3test.AccessKey, s3test.SecretKey)
+		fmt.Fprintf(w, "<AssumeRoleResponse><AssumeRoleResult><Credentials><AccessKeyId>%s</AccessKeyId><SecretAccessKey>%s</SecretAccessKey>"+
+			"</Credentials></AssumeRoleResult></AssumeRoleResponse>", s3test.AccessKey, s3test.SecretKey)
 	}))
 	defer secure.Close()
 

@@ -62,6 +62,10 @@ func record(client *http.Client) (*http.Client, *exchange) {
 	return &recording, x
 }
 
+// stsRoot matches the root element of an STS response. minio-go insists on Amazon's namespace there. The AWS SDK does
+// not, so a store can omit it and work with other clients.
+var stsRoot = lazyregexp.New(`(<\w+Response)\b[^>]*>`)
+
 // RoundTrip sends a request, and reads the whole response.
 func (x *exchange) RoundTrip(request *http.Request) (*http.Response, error) {
 	x.host = request.URL.Host
@@ -76,6 +80,7 @@ func (x *exchange) RoundTrip(request *http.Request) (*http.Response, error) {
 		return nil, x.err
 	}
 
+	body = stsRoot.ReplaceAll(body, []byte(`$1 xmlns="https://sts.amazonaws.com/doc/2011-06-15/">`))
 	x.status, response.Body = response.StatusCode, io.NopCloser(bytes.NewReader(body))
 	return response, nil
 }
