@@ -276,7 +276,7 @@ func TestDamagedPageGivesErrorAndBackupTriesNextMember(t *testing.T) {
 	l.expect(cli.ExitOK, []string{"snapshot", "save", good, "--no-proof"}, follower.ClientURL(), "damaged")
 	l.expect(cli.ExitOK, []string{"snapshot", "save", good}, follower.ClientURL(), "damaged")
 
-	l.endpoints = "--endpoints=" + follower.ClientURL()
+	zeroPages(t, l.cluster.Member(leader), "/victim") // Now no member has a sound copy.
 	l.expect(ExitUntested, []string{"snapshot", "save", bad, "--no-proof"}, "damaged")
 	l.wantBackups(1, 1)
 	for _, args := range [][]string{

@@ -25,6 +25,19 @@ func (m *member) installSystemctl() {
 	m.Run("chmod +x /usr/local/sbin/systemctl")
 }
 
+// etcdutl is a stand-in that shows which data is in place. The drills run the real one.
+const etcdutl = `#!/bin/sh
+[ "$1" != help ] || exec echo --mark-compacted
+[ -e "$3" ] || exit 1
+while [ "$1" != --data-dir ]; do shift; done
+mkdir -p "$2/member/restored"
+`
+
+func (m *member) installEtcdutl() {
+	m.Write("/usr/local/sbin/etcdutl", etcdutl)
+	m.Run("chmod +x /usr/local/sbin/etcdutl")
+}
+
 // TestPastedRestorePlanRunsOnlyWhenSafe specifies no platform and gives the etcd unit an unusual name.
 func TestPastedRestorePlanRunsOnlyWhenSafe(t *testing.T) {
 	suite.Integration(t)
@@ -34,9 +47,7 @@ func TestPastedRestorePlanRunsOnlyWhenSafe(t *testing.T) {
 	m.installSystemctl()
 	m.Run("etcd-monitor ctl --local snapshot save /run/b.db; mv " + unitFile + " /run/store.service")
 
-	// This stand-in for etcdutl shows which data is in place. The drills run the real one.
-	m.Write("/usr/local/sbin/etcdutl", "#!/bin/bash\n[ -e $3 ] && mkdir -p ${!#}/member/restored\n")
-	m.Run("chmod +x /usr/local/sbin/etcdutl")
+	m.installEtcdutl()
 	const plan, paste = "etcd-monitor ctl snapshot restore /run/b.db | tee /run/plan", "bash --norc -i </run/plan"
 	untouched := func() {
 		t.Helper()
@@ -76,8 +87,7 @@ func TestRestorePlanStopsIfEtcdUsesAnotherDirectory(t *testing.T) {
 	// Without the unit and the process, the plan is printed as it would be on another machine.
 	m.Run("mv " + unitFile + " /run/unit; unshare --pid --fork --mount-proc " + plan + " --out=/run/plan")
 	const first, refusal = "sh /run/plan/1-node-a.sh", "keeps its data in " + actual + ", but"
-	m.Write("/usr/local/sbin/etcdutl", "#!/bin/bash\nmkdir -p ${!#}/member\n")
-	m.Run("chmod +x /usr/local/sbin/etcdutl")
+	m.installEtcdutl()
 
 	m.expect(first, 1, refusal) // Only the process shows it.
 
@@ -100,6 +110,7 @@ func TestRestorePlanStopsAtSeparateWALDir(t *testing.T) {
 	m.set("wal-dir", "/var/lib/fast/wal")
 	m.write()
 	m.comesUp()
+	m.installEtcdutl()
 
 	m.expect("etcd-monitor ctl --local snapshot save /run/b.db; etcd-monitor ctl snapshot restore /run/b.db | sh", 1, "move its --wal-dir")
 }
