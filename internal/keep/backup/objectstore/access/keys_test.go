@@ -207,7 +207,8 @@ func TestSTSErrorsAreReportedWithoutSecrets(t *testing.T) {
 func TestWebIdentityErrorsHideTheToken(t *testing.T) {
 	i := startIssuer(t)
 	i.answer(func(w http.ResponseWriter, r *http.Request) {
-		http.Error(w, "<ErrorResponse"+namespace+"><Error><Code>Invalid</Code><Message>"+r.FormValue("WebIdentityToken")+"</Message></Error></ErrorResponse>", 400)
+		refusal := "<Error><Code>Invalid</Code><Message>" + r.FormValue("WebIdentityToken") + "</Message></Error>"
+		http.Error(w, "<ErrorResponse"+namespace+">"+refusal+"</ErrorResponse>", http.StatusBadRequest)
 	})
 	store := setup{config: keeper + "web_identity_token_file = ~/.aws/token", variables: i.variables}.find(t)
 	write(t, "token", secret)
