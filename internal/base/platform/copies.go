@@ -9,8 +9,9 @@ import (
 // This file generates the [Script] lines that copy and move data.
 
 // RestoreOverhead is the number of bytes that etcdutl 3.5 to 3.7 writes in addition to the backup: one file of the
-// write-ahead log, and a few blocks for directories, the raft snapshot and changed pages.
-const RestoreOverhead = 64_000_000 + 65_536
+// write-ahead log, the step by which bbolt grows a database that has no free page, and a few blocks for directories, the
+// raft snapshot and changed pages.
+const RestoreOverhead = 64_000_000 + 16<<20 + 65_536
 
 // MoveAside returns script lines that move the member directory out of dataDir, or fail if the data is in
 // use. dataDir itself and its ownership are kept, because it may be a mount point. Any lines passed in before

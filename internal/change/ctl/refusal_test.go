@@ -18,9 +18,17 @@ import (
 // reason is a regular expression.
 func expectRefusedOnce(t *testing.T, endpoint, line, reason string) {
 	t.Helper()
+	pattern := regexp.MustCompile(reason)
 	code, stdout, stderr := runLine(t.Context(), "--endpoints="+endpoint+" "+line)
 
-	pattern := regexp.MustCompile(reason)
+	// On a busy machine, a running member may answer too late, which is another refusal.
+	for giveUp := time.Now().Add(time.Minute); time.Now().Before(giveUp); {
+		if pattern.MatchString(stdout+stderr) || !strings.Contains(stdout+stderr, "[unreachable]") {
+			break
+		}
+		code, stdout, stderr = runLine(t.Context(), "--endpoints="+endpoint+" "+line)
+	}
+
 	count := len(pattern.FindAllString(stdout+stderr, -1))
 	misplaced := !pattern.MatchString(stderr) && !strings.HasPrefix(line, "batch") // A batch reports errors in its results.
 	if code != cli.ExitFailed || count != 1 || misplaced {

@@ -31,22 +31,39 @@ func (q *repairQuorum) addLocalSources(ctx context.Context, files *recovery.File
 		}
 
 		local.ReadMemberList(ctx, m)
-		if (slices.Contains(own, m) || mayBelongTo(m, files, facts)) && !hasResponded(m, facts) {
+		if (slices.Contains(own, m) || mayBelongTo(m, slices.Concat(facts.List, files.Members()))) && !hasResponded(m, facts) {
 			q.addDirectoryOf(m, files)
 		}
 	}
 }
 
-// mayBelongTo reports whether a member is, or may be, one of the cluster that is to be recovered. If its directory does
-// not show its ID, as when we may not read it, its name has to do.
-func mayBelongTo(m *host.Member, files *recovery.Files, facts *ops.Facts) bool {
+// mayBelongTo reports whether a member is, or may be, one of those in the list. If its directory does not show its ID,
+// as when we may not read it, its name has to do.
+func mayBelongTo(m *host.Member, list []cluster.ListedMember) bool {
 	id := m.Data.Stored.Or(host.Stored{}).ID
-	return slices.ContainsFunc(slices.Concat(facts.List, files.Members()), func(listed cluster.ListedMember) bool {
+	return slices.ContainsFunc(list, func(listed cluster.ListedMember) bool {
 		if id != 0 {
 			return listed.ID == id
 		}
-		return listed.Name == m.Name()
+		return listed.Name == m.Name() && !runsOnOtherPorts(m, listed)
 	})
+}
+
+// runsOnOtherPorts tells a running member from its namesake in another cluster on the same host. Addresses would not
+// do, because a member that has moved is still listed under its old one.
+func runsOnOtherPorts(m *host.Member, listed cluster.ListedMember) bool {
+	portsOf := func(urls []string) (ports []string) {
+		for _, text := range urls {
+			if u, err := host.ParseURL(text); err == nil && !u.Unix() {
+				ports = append(ports, u.Port)
+			}
+		}
+		return ports
+	}
+
+	own, theirs := portsOf(hostFit{member: m}.ownURLs()), portsOf(listed.PeerURLs)
+	isShared := func(port string) bool { return slices.Contains(theirs, port) }
+	return m.Process != nil && len(own) > 0 && len(theirs) > 0 && !slices.ContainsFunc(own, isShared)
 }
 
 // hasResponded reports whether a member is already a source, as a running member.

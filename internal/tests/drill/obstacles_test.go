@@ -84,7 +84,7 @@ var obstacleDrills = []Drill{{
 	Run: func(s *Site) {
 		m1 := s.Machine(1)
 		m1.Run("etcdctl snapshot save b.db", "etcdctl del --prefix "+TestKeyPrefix)
-		moveToDisk(m1, "160000000") // The write-ahead log takes 128 MB.
+		moveToDisk(m1, "170000000") // The write-ahead log takes 128 MB, and a database up to 17.
 		plan := m1.Run("etcd-monitor ctl snapshot restore b.db")
 
 		ofLargeBackup := strings.ReplaceAll(plan, "$(stat -Lc %s b.db)", "200000000")
@@ -105,6 +105,12 @@ var obstacleDrills = []Drill{{
 		m1.Configure("--data-dir=" + m1.DataDir() + "/inner")
 		m1.Run("systemctl start etcd", "etcdctl del --prefix "+TestKeyPrefix)
 		steps := Steps(m1.Run("etcd-monitor ctl snapshot restore b.db --data-dir=/var/lib/etcd/inner"))
+
+		// The spare file alone is too little if the restored database has to grow.
+		m1.Run("fallocate -l $(($(df -B1 --output=avail /var/lib/etcd | tail -n 1) - 8000000)) /var/lib/etcd/filler")
+		s.RequireOutput(m1.RunExpectingFailure(steps[0].Commands[0]), "bytes are needed")
+		m1.Run("rm /var/lib/etcd/filler")
+
 		m1.Run(steps[0].Commands[0], steps[1].Commands[0], "mv /var/lib/etcd/inner.old.* .", "systemctl start etcd")
 		s.AwaitRecovery(1)
 	},
