@@ -43,12 +43,16 @@ type Options struct {
 	// NoProcessMetrics omits go_* and process_*. The exporter's other metrics about itself remain, because
 	// alerts read them.
 	NoProcessMetrics bool
+	// Group names the exporters that are known to mean the same clusters by the same names, such as those of one
+	// Helm release (optional).
+	Group string
 }
 
 // Exporter converts cluster snapshots (fleet.View) into metric families. It is safe for concurrent use.
 type Exporter struct {
 	collectors   []collectorSpec
 	site         promql.Site
+	vantage      vantage
 	probes       *Probes
 	selfRegistry *prometheus.Registry
 	log          *slog.Logger
@@ -71,6 +75,7 @@ func New(o Options) (*Exporter, error) {
 
 	e := &Exporter{
 		collectors: enabled, site: o.Site, probes: o.Probes, selfRegistry: prometheus.NewRegistry(), log: o.Logger,
+		vantage: vantage{group: o.Group, host: thisHost()},
 		reloadOK: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: reloadSuccessful.name, Help: reloadSuccessful.help,
 		}),
@@ -132,7 +137,7 @@ func (e *Exporter) gatherClusters(views []fleet.View) []*dto.MetricFamily {
 // collectCluster runs the enabled collectors for one cluster and adds their series to the sink.
 func (e *Exporter) collectCluster(s *sink, v *fleet.View) {
 	s.cluster = newClusterLabels(e.site, v.Verdict.Cluster, v.Labels)
-	s.proseEnabled, s.probes = e.isEnabled(proseCollectorName), e.probes
+	s.proseEnabled, s.probes, s.vantage = e.isEnabled(proseCollectorName), e.probes, e.vantage
 	for _, c := range e.collectors {
 		if c.name == probesCollectorName && !e.probesEnabled.Load() {
 			continue

@@ -44,7 +44,7 @@ var (
 
 var quorumFamilies = []*family{
 	clusterUp, hasQuorum, quorumUnknown, voters, votersUp, votersConfirmed, quorumSize,
-	failureTolerance, learners, unstartedMembers, membershipStale, clusterIDs, splitBrain, membersTruncated,
+	failureTolerance, learners, unstartedMembers, membershipStale, clusterIDs, splitBrain, membersTruncated, clusterIdentity,
 }
 
 func collectQuorum(s *sink, view *fleet.View) {
@@ -57,6 +57,7 @@ func collectQuorum(s *sink, view *fleet.View) {
 	if !v.HasQuorum.OK && v.QuorumUnknown != "" {
 		s.add(quorumUnknown, 1, string(v.QuorumUnknown))
 	}
+	collectIdentity(s, view)
 
 	addOptionalNumber(s, voters, v.Voters)
 	addOptionalNumber(s, votersUp, v.VotersUp)

@@ -155,6 +155,7 @@ func (v view) withHistory() view {
 	before.Start = roundStart.Add(-time.Minute)
 	v.Track, _ = cluster.Track{}.Next(before)
 	v.Track, _ = v.Track.Next(v.Verdict)
+	v.Track.Seen.List = []cluster.ListedMember{{PeerURLs: []string{"http://m1:2380"}}}
 
 	v.Growth = map[cluster.ID]cluster.Growth{m1.ID: {Size: 1024, InUse: 1000}, m2.ID: {}}
 	v.Quotas = quotas(v.Verdict, map[cluster.ID]float64{m3.ID: math.Inf(1)})

@@ -116,6 +116,7 @@ groups:
           unless on (cluster, job, via) (etcd_server:has_leader or last_over_time(etcd_server:has_leader[2m]))
           # An exporter shows that the cluster was removed on purpose.
           unless on (cluster) etcd_monitor:cluster_removed
+          or on (cluster, job, via) etcd_server:namesake_unreachable
 
       # The quorum is not lost as long as any voting member has a leader, even if one member, or two
       # of five, have none.
@@ -146,7 +147,7 @@ groups:
           # starts
           max by (cluster, via) (label_replace(label_join(
             # No member has a leader, and this is not just one scrape during an election.
-            (etcd_server:has_quorum == 0 unless on (cluster, job, via) etcd_server:quorum_unsettled)
+            ((etcd_server:has_quorum == 0 or 0 * etcd_server:namesake_leaderless) unless on (cluster, job, via) etcd_server:quorum_unsettled)
             or (
               # Short outages keep recurring.
               min_over_time(etcd_server:has_quorum[2m]) == 0
@@ -210,7 +211,7 @@ groups:
           unless on (cluster, via) label_replace(label_join(
             (
               # A voting member can be scraped.
-              etcd_server:has_leader
+              etcd_server:has_leader unless on (cluster, job, via) etcd_server:namesake_unreachable
               # The moments between the crashes of a crash loop do not count.
               unless on (cluster, job, via) (
                 min_over_time(etcd_server:reachable[3m]) == 0
@@ -372,8 +373,8 @@ groups:
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
       # Leaders that are not peers of each other: most likely two clusters that are
-      # scraped under one name. That is no reason to page anyone, but each cluster
-      # would hide the other's loss of quorum. Last values count only if no leader is
+      # scraped under one name. That is no reason to page anyone, but their
+      # alerts are merged. Last values count only if no leader is
       # being scraped, or a leader that has just been replaced would count too.
       - alert: EtcdServerMultipleLeaders
         expr: >-
@@ -389,8 +390,8 @@ groups:
           summary: '{{ $value | humanize }} leaders are being scraped as etcd cluster {{ $labels.cluster }}.'
           description: >-
             {{ $value | humanize }} members that are scraped as {{ $labels.cluster }} are leaders. If they belong to
-            different clusters, give each cluster its own `cluster` label. Until then, one cluster can lose its leader
-            without an alert.
+            different clusters, give each cluster its own `cluster` label. Until then, alerts cannot say which one
+            they are about.
           resolved: 'Several leaders were being scraped as etcd cluster {{ $labels.cluster }}.'
           command: etcd-monitor diagnose
           run_on: each etcd host in {{ $labels.cluster }}, as root
@@ -462,6 +463,59 @@ groups:
         expr: >-
           group by (cluster, job, via) (etcd_server:has_leader)
           or 0 * group by (cluster, job, via) (last_over_time(etcd_server:has_leader[5m]))
+
+  # Several clusters under one name, as in a job whose targets have no `cluster` label. There, only
+  # a member's peers can speak for its cluster. Elsewhere, these series are empty.
+  # Tested in internal/tests/ruletest/namesakes_test.go.
+  - name: etcd-native-namesakes
+    rules:
+      - record: etcd_server:leaders
+        expr: count by (cluster, job, via) (etcd_server:leader)
+
+      # Names under which several leaders have worked at the same time. A restored cluster is no namesake
+      # of what is left of the old one.
+      - record: etcd_server:name_shared
+        expr: group by (cluster, job, via) (min_over_time(etcd_server:leaders[5m]) > 1)
+
+      # The peers of each member, by their IDs.
+      - record: etcd_server:namesake_peer
+        expr: >-
+          group by (cluster, job, via, instance, server_id) (label_replace(label_replace(label_join(
+            etcd_network_peer_round_trip_time_seconds_count or etcd_network_peer_round_trip_time_seconds
+          , "was", "", "job"), "job", "", "cluster", ".+"), "server_id", "$1", "To", "(.*)"))
+          and on (cluster, job, via) last_over_time(etcd_server:name_shared[1d])
+
+      # Whether any peer of a member sees a leader, 1 or 0. It is absent if none of them is scraped.
+      - record: etcd_server:peers_have_leader
+        expr: >-
+          max by (cluster, job, via, instance) (
+            last_over_time(etcd_server:namesake_peer[1d]) * on (cluster, job, via, server_id) group_left ()
+            max by (cluster, job, via, server_id) (label_replace(label_join(
+              last_over_time(etcd_server_id[1m]) * on (cluster, job, instance) group_left ()
+              max by (cluster, job, instance) (last_over_time(etcd_server_has_leader[1m]))
+            , "was", "", "job"), "job", "", "cluster", ".+"))
+          )
+
+      # A member has no leader, and neither has any of its peers.
+      - record: etcd_server:namesake_leaderless
+        expr: >-
+          group by (cluster, job, via) (
+            (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m])) == 0
+            and on (cluster, job, via, instance) last_over_time(etcd_server:namesake_peer[1d])
+            unless on (cluster, job, via, instance) etcd_server:peers_have_leader == 1
+          )
+
+      # A member is still a target, but neither it nor any of its peers can be scraped. This lasts a day.
+      - record: etcd_server:namesake_unreachable
+        expr: >-
+          group by (cluster, job, via) (
+            label_replace(label_join(
+              etcd_server:target and on (cluster, job, instance) max by (cluster, job, instance) (max_over_time(up[1m]) or up) == 0
+            , "was", "", "job"), "job", "", "cluster", ".+")
+            and on (cluster, job, via) last_over_time(etcd_server:name_shared[1d])
+            and on (cluster, job, via, instance) last_over_time(etcd_server:has_leader[1d])
+            unless on (cluster, job, via, instance) etcd_server:peers_have_leader
+          )
 
   # Removals that only an exporter can detect. Without one, this group records nothing.
   - name: etcd-native-removals
@@ -1033,12 +1087,27 @@ groups:
           etcd_server:grpc_errors:ratio5m > 0.0144
           and on (cluster, job, via) sum_over_time(etcd_server:grpc_errors:rate5m[1h]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[1h]) > 0.0144
 
-      # Whether requests failed at half that rate or more in the last two minutes, 1 or 0.
+      # Clusters with a member that was scraped in the last hour, and is not now, although its peers are
+      # connected to it. Its requests may be the ones that fail.
+      - record: etcd_server:requests_unseen
+        expr: >-
+          group by (cluster, job, via) (label_replace(label_join(
+            last_over_time(etcd_server_id[1h])
+            unless on (cluster, job, server_id) etcd_server_id
+            and on (cluster, job, server_id) label_replace(etcd_network_active_peers == 1, "server_id", "$1", "Remote", "(.*)")
+          , "was", "", "job"), "job", "", "cluster", ".+"))
+
+      # Whether requests failed at half that rate or more in the last two minutes, 1 or 0. That is unknown
+      # if a member that had failures can no longer be scraped.
       - record: etcd_server:grpc_errors:ongoing
         expr: >-
           sum by (cluster, job, via) (label_replace(label_join(
             rate(grpc_server_handled_total{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss"}[2m])
           , "was", "", "job"), "job", "", "cluster", ".+")) > bool on (cluster, job, via) 0.0072 * etcd_server:grpc_requests:rate5m
+          unless on (cluster, job, via) label_replace(label_join(
+            rate(grpc_server_handled_total{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss"}[5m]) > 0
+            unless on (cluster, job, instance) grpc_server_handled_total{grpc_type="unary", grpc_code="OK"}
+          , "was", "", "job"), "job", "", "cluster", ".+")
 
       # Tested in rules/tests/native_requests.yml.
       - alert: EtcdServerGRPCErrorBudgetBurn
@@ -1072,9 +1141,11 @@ groups:
             # holds
             0 * group by (cluster, via) (ALERTS{alertname="EtcdServerGRPCErrorBudgetBurn",alertstate="firing"})
             and on (cluster, via) label_replace(label_join(
-              last_over_time(etcd_server:cluster_unseen[5m])
-              # clears
-              unless etcd_server:grpc_errors:ratio5m <= 0.0144
+              etcd_server:requests_unseen or (
+                last_over_time(etcd_server:cluster_unseen[5m])
+                # clears
+                unless etcd_server:grpc_errors:ratio5m <= 0.0144
+              )
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
           )
         for: 2m

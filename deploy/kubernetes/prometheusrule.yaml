@@ -173,6 +173,108 @@ spec:
             or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 100
           labels: {name: keys_fall_min}
 
+    # Different clusters under one name, such as "default". The pages combine all exporters of a name, and
+    # believe the one with the best news. These series repeat that for each `subject`, so that a healthy
+    # cluster cannot hide its namesake's outage. At a site without namesakes, they are empty.
+    # Tested in internal/tests/ruletest/namesakes_test.go.
+    - name: etcd-monitor-namesakes
+      rules:
+        # The exporters' own identities. An exporter that is no longer a target has none.
+        - record: etcd_monitor:identity
+          expr: >-
+            group by (cluster, subject) ((
+              etcd_monitor_cluster_identity
+              or ignoring (subject) (last_over_time(etcd_monitor_cluster_identity[5m]) and on (job, instance) up)
+            ) == 1)
+
+        - record: etcd_monitor:namesake
+          expr: etcd_monitor:identity and on (cluster) count by (cluster) (etcd_monitor:identity) > 1
+
+        # As in EtcdQuorumLost. Adding 2 makes a current sample win over the best recent one.
+        - record: etcd_monitor:namesake_has_quorum
+          expr: |-
+            max by (cluster, subject) (
+              (
+                2 + (
+                  (
+                    min_over_time(etcd_monitor_cluster_has_quorum[2m])
+                    and resets(etcd_monitor_cluster_has_quorum[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_has_quorum[20m]) < 0.9
+                  )
+                  or etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])
+                )
+                or max_over_time(etcd_monitor_cluster_has_quorum[5m])
+              )
+              + ignoring (subject) group_right () 0 * last_over_time(etcd_monitor_cluster_identity[5m])
+            ) % 2
+            and on (cluster, subject) etcd_monitor:namesake
+
+        # As in EtcdClusterUnreachable.
+        - record: etcd_monitor:namesake_up
+          expr: |-
+            max by (cluster, subject) (
+              (
+                2 + (
+                  (
+                    min_over_time(etcd_monitor_cluster_up[3m])
+                    and resets(etcd_monitor_cluster_up[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_up[20m]) < 0.9
+                  )
+                  or etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])
+                )
+                or max_over_time(etcd_monitor_cluster_up[5m])
+              )
+              + ignoring (subject) group_right () 0 * last_over_time(etcd_monitor_cluster_identity[5m])
+            ) % 2
+            and on (cluster, subject) etcd_monitor:namesake
+
+        # As in EtcdNewConnectionsFailing.
+        - record: etcd_monitor:namesake_accepts_connections
+          expr: >-
+            max by (cluster, subject) (
+              last_over_time(etcd_monitor_cluster_accepts_connections[150s])
+              + ignoring (subject) group_right () 0 * last_over_time(etcd_monitor_cluster_identity[5m])
+            )
+            and on (cluster, subject) etcd_monitor:namesake
+
+        # Namesakes whose quorum cannot be checked, although an exporter has confirmed it before. The value
+        # is 1 if they respond, and only a login or the like fails.
+        - record: etcd_monitor:namesake_quorum_unknown
+          expr: >-
+            max by (cluster, subject) (
+              (
+                max without (reason) (
+                  last_over_time(etcd_monitor_cluster_quorum_unknown{reason!~"no_answer|tls"}[1m])
+                  or 0 * last_over_time(etcd_monitor_cluster_quorum_unknown[1m])
+                )
+                and max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1
+              )
+              + ignoring (subject) group_right () 0 * last_over_time(etcd_monitor_cluster_identity[5m])
+            )
+            and on (cluster, subject) etcd_monitor:namesake
+            unless on (cluster, subject) (
+              last_over_time(etcd_monitor_cluster_identity[5m]) and ignoring (subject) last_over_time(etcd_monitor_cluster_has_quorum[1m])
+            )
+
+        # Exporters that are down or gone, and whose cluster no other exporter is known to watch. The others
+        # may have been restarted since a restore, so their identities of the last day count.
+        - record: etcd_monitor:exporter_without_peer
+          expr: >-
+            group by (cluster, job, instance) (last_over_time(etcd_monitor_cluster_identity[1d]) == 1)
+            unless on (cluster, job, instance) (
+              last_over_time(etcd_monitor_cluster_identity[1d]) == 1
+              and on (cluster, subject) (last_over_time(etcd_monitor_cluster_identity[1d]) and on (cluster, job, instance) etcd_monitor_cluster_up)
+            )
+
+        # Names of which one cluster cannot be measured. What the others report does not end a page.
+        - record: etcd_monitor:namesake_unseen
+          expr: >-
+            group by (cluster) (
+              etcd_monitor:namesake_up == 0 or etcd_monitor:namesake_quorum_unknown
+              or (
+                etcd_monitor:exporter_missed and on (cluster) etcd_monitor_cluster_up
+                unless on (cluster, job, instance) last_over_time(etcd_monitor_cluster_up[1m])
+              )
+            )
+
     # Whether the cluster works. The exporter confirms the quorum with a read; it does
     # not count targets.
     - name: etcd-monitor-quorum
@@ -187,8 +289,8 @@ spec:
               unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
             )
 
-        # An election takes seconds, so `for` is a minute. If two exporters disagree, the one that
-        # sees a quorum is right, because its read succeeded. Outages shorter than `for` count if they
+        # An election takes seconds, so `for` is a minute. If two exporters of one cluster disagree, the one
+        # that sees a quorum is right, because its read succeeded. Outages shorter than `for` count if they
         # recur so often that keep_firing_for joins them. An exporter or a last member that keeps
         # crashing never responds for a whole minute, and needs the five-minute range.
         # keep_firing_for lasts as long as the failures stay in the windows of the burn rates.
@@ -197,17 +299,20 @@ spec:
           expr: |-
             # starts
             (
-              max by (cluster) (
-                # If short outages keep recurring, the worst recent sample counts.
-                (
-                  min_over_time(etcd_monitor_cluster_has_quorum[2m])
-                  and resets(etcd_monitor_cluster_has_quorum[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_has_quorum[20m]) < 0.9
-                )
-                # Otherwise the latest sample counts, even after a lost scrape.
-                or etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])
-                # If no exporter has one, as in a crash loop, the best recent sample counts.
-                or on (cluster) max_over_time(etcd_monitor_cluster_has_quorum[5m])
-              ) == 0
+              (
+                max by (cluster) (
+                  # If short outages keep recurring, the worst recent sample counts.
+                  (
+                    min_over_time(etcd_monitor_cluster_has_quorum[2m])
+                    and resets(etcd_monitor_cluster_has_quorum[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_has_quorum[20m]) < 0.9
+                  )
+                  # Otherwise the latest sample counts, even after a lost scrape.
+                  or etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])
+                  # If no exporter has one, as in a crash loop, the best recent sample counts.
+                  or on (cluster) max_over_time(etcd_monitor_cluster_has_quorum[5m])
+                ) == 0
+                or min by (cluster) (etcd_monitor:namesake_has_quorum) == 0
+              )
               # A single scrape may only have caught an election.
               unless on (cluster) etcd_monitor:quorum_unsettled
             )
@@ -216,7 +321,7 @@ spec:
               group by (cluster) (ALERTS{alertname="EtcdQuorumLost",alertstate="firing"})
               and on (cluster) etcd_monitor:cluster_unseen
               # clears
-              unless on (cluster) etcd_monitor_cluster_has_quorum
+              unless on (cluster) (etcd_monitor_cluster_has_quorum unless on (cluster) etcd_monitor:namesake_unseen)
             )
           for: 1m
           keep_firing_for: 5m
@@ -227,7 +332,9 @@ spec:
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_lost'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_lost'}[2m]))"
               $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
               {{ if $value }}{{ $labels.cluster }} cannot be checked right now. The alert keeps firing until recovery is confirmed
-              {{- else if printf "etcd_monitor_cluster_has_quorum{cluster=%q} == 1" $labels.cluster | query }}The quorum is back for now, but
+              {{- else if printf "etcd_monitor_cluster_has_quorum{cluster=%q} == 0 and on (cluster) etcd_monitor:namesake_has_quorum == 0" $labels.cluster | query }}Several
+              clusters have this name. Writes are failing in the one that {{ range printf "topk(1, etcd_monitor_cluster_has_quorum{cluster=%q} == 0)" $labels.cluster | query }}{{ .Labels.instance }}{{ end }} monitors
+              {{- else if printf "etcd_monitor_cluster_has_quorum{cluster=%q} == 1 unless on (cluster) etcd_monitor:namesake_unseen" $labels.cluster | query }}The quorum is back for now, but
               writes to {{ $labels.cluster }} fail in each outage
               {{- else }}Writes to {{ $labels.cluster }} are failing{{ end }}. Do not remove members or use --force-new-cluster.
             resolved: 'etcd cluster {{ $labels.cluster }} had lost its quorum.'
@@ -253,12 +360,13 @@ spec:
               # If no exporter has one, the best recent sample counts.
               or on (cluster) max_over_time(etcd_monitor_cluster_up[5m])
             ) == 0
+            or min by (cluster) (etcd_monitor:namesake_up) == 0
             or (
               # holds
               group by (cluster) (ALERTS{alertname="EtcdClusterUnreachable",alertstate="firing"})
               and on (cluster) etcd_monitor:cluster_unseen
               # clears
-              unless on (cluster) etcd_monitor_cluster_has_quorum
+              unless on (cluster) (etcd_monitor_cluster_has_quorum unless on (cluster) etcd_monitor:namesake_unseen)
             )
           for: 2m
           keep_firing_for: 5m
@@ -269,6 +377,8 @@ spec:
               {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cluster_unreachable'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cluster_unreachable'}[2m]))"
               $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
               {{ if $value }}{{ $labels.cluster }} cannot be checked right now. The alert keeps firing until recovery is confirmed
+              {{- else if printf "etcd_monitor_cluster_up{cluster=%q} == 0 and on (cluster) etcd_monitor:namesake_up == 0" $labels.cluster | query }}Several
+              clusters may have this name. etcd-monitor at {{ range printf "topk(1, etcd_monitor_cluster_up{cluster=%q} == 0)" $labels.cluster | query }}{{ .Labels.instance }}{{ end }} cannot reach its own
               {{- else if printf "etcd_monitor_cluster_up{cluster=%q} == 1" $labels.cluster | query }}{{ $labels.cluster }} is responding
               for now, after repeated outages
               {{- else }}etcd-monitor cannot reach {{ $labels.cluster }}{{ end }}. Clients may or may not be affected.
@@ -380,7 +490,10 @@ spec:
             (
               # The member seems to be cut off, and no exporter sees a quorum.
               max by (cluster, member) (etcd_monitor_member_partition_suspected or last_over_time(etcd_monitor_member_partition_suspected[1m])) == 1
-              and on (cluster) max by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0
+              and on (cluster) (
+                max by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0
+                or etcd_monitor:namesake_has_quorum == 0
+              )
             )
             # A single scrape may only have caught an election.
             unless on (cluster) etcd_monitor:quorum_unsettled
@@ -408,12 +521,13 @@ spec:
             # starts
             # No voting member accepts new connections.
             max by (cluster) (last_over_time(etcd_monitor_cluster_accepts_connections[150s])) == 0
+            or min by (cluster) (etcd_monitor:namesake_accepts_connections) == 0
             or (
               # holds
               group by (cluster) (ALERTS{alertname="EtcdNewConnectionsFailing",alertstate="firing",severity="critical"})
               and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor_member_accepts_connections == 0)
               # clears
-              unless on (cluster) etcd_monitor_cluster_accepts_connections
+              unless on (cluster) (etcd_monitor_cluster_accepts_connections unless on (cluster) etcd_monitor:namesake_unseen)
             )
           for: 3m
           keep_firing_for: 3m
@@ -460,6 +574,7 @@ spec:
           expr: >-
             min by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m]))
             != on (cluster) max by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m]))
+            unless on (cluster) etcd_monitor:namesake_has_quorum == 0
             unless on (cluster) (
               time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60 and etcd_monitor_cluster_has_quorum
               unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
@@ -546,7 +661,7 @@ spec:
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
         # Two exporters that call different clusters by the same name, often "default".
-        # Alerts combine all exporters of a cluster name, so they would mix them up. A
+        # Each one's outages page, but warnings and dashboards mix them up. A
         # single exporter can report two IDs while an endpoint of a restored cluster is not
         # responding, so the total must exceed the number that any one exporter reports.
         - alert: EtcdClusterIDMismatch
@@ -844,7 +959,7 @@ spec:
               group by (cluster, member, alarm) (ALERTS{alertname="EtcdAlarmActive",alertstate="firing"})
               and on (cluster) etcd_monitor:cluster_unseen
               # clears
-              unless on (cluster) etcd_monitor_member_alarm_active
+              unless on (cluster) (etcd_monitor_member_alarm_active unless on (cluster) etcd_monitor:namesake_unseen)
             )
           keep_firing_for: 5m
           labels: {severity: critical, origin: exporter, kind: alarm_active, type: system_alarm}
@@ -1877,7 +1992,8 @@ spec:
               0 * group by (cluster, op) (ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="critical"})
               and on (cluster) last_over_time(etcd_monitor:cluster_unseen[5m])
               # clears
-              unless on (cluster, op) etcd_monitor:probes_bad:ratio5m <= 14.4 * 0.001
+              # Without the exporter, the limit is forgotten before the probes are, and none counts as slow.
+              unless on (cluster, op) (etcd_monitor:probes_bad:ratio5m <= 14.4 * 0.001 unless on (cluster) etcd_monitor:exporter_missed)
             )
           for: 2m
           labels: {severity: critical, origin: exporter, kind: latency_slo_burn, type: high_latency}
@@ -2339,6 +2455,17 @@ spec:
             etcd_monitor:grpc_errors:ratio1h > 14.4 * 0.001
             and on (cluster) etcd_monitor:grpc_errors:ratio5m > 14.4 * 0.001
 
+        # Clusters with a member whose requests were counted in the last hour, and are not now, although it
+        # is not down. They may be the ones that fail.
+        - record: etcd_monitor:requests_unseen
+          expr: >-
+            group by (cluster) (
+              last_over_time(etcd_monitor_member_grpc_requests_total{code="OK"}[1h])
+              and on (cluster, member) (etcd_monitor_member_up or etcd_monitor_member_digest_error)
+              unless on (cluster, member) etcd_monitor_member_grpc_requests_total
+              unless on (cluster, member) max by (cluster, member) (etcd_monitor_member_up) == 0
+            )
+
         # Whether requests failed at half that rate or more in the last two minutes, 1 or 0. A member that
         # has been restarted has no series for errors.
         - record: etcd_monitor:grpc_errors:ongoing
@@ -2347,6 +2474,7 @@ spec:
               rate(etcd_monitor_member_grpc_requests_total{method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream", code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"}[2m])
               or 0 * rate(etcd_monitor_member_grpc_requests_total{code="OK"}[2m])
             )) > bool on (cluster) 7.2 * 0.001 * etcd_monitor:grpc_requests:rate5m
+            unless on (cluster) etcd_monitor:requests_unseen
 
         # There are enough requests and enough history, and no outage page already reports that requests
         # are failing. With hardly any traffic, the ratio is noise. A single episode that ends before the
@@ -2375,7 +2503,7 @@ spec:
               0 * group by (cluster) (ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"})
               and on (cluster) (last_over_time(etcd_monitor:cluster_unseen[5m]) or last_over_time(etcd_monitor_member_digest_error[5m]))
               # clears
-              unless on (cluster) etcd_monitor:grpc_errors:ratio5m <= 14.4 * 0.001
+              unless on (cluster) (etcd_monitor:grpc_errors:ratio5m <= 14.4 * 0.001 unless on (cluster) etcd_monitor:requests_unseen)
             )
           for: 2m
           labels: {severity: critical, origin: exporter, kind: grpc_error_budget_burn, type: errors}
@@ -2921,7 +3049,12 @@ spec:
                 )
               )
             )
-            unless on (cluster) etcd_monitor_cluster_up
+            # Another exporter monitors the cluster, and not just one of the same name.
+            unless on (cluster, job, instance) (
+              (last_over_time(etcd_monitor:exporter_cluster[5m]) or etcd_monitor:exporter_lost or etcd_monitor:exporter_missed)
+              and on (cluster) etcd_monitor_cluster_up
+              unless on (cluster, job, instance) (etcd_monitor:exporter_without_peer unless on (cluster, job, instance) etcd_monitor_cluster_up)
+            )
 
         # Clusters whose quorum was confirmed in the last day, which proves that the login once
         # worked.
@@ -2960,6 +3093,7 @@ spec:
               )
             )
             unless on (cluster) etcd_monitor_cluster_has_quorum == 1
+            or group by (cluster) (etcd_monitor:namesake_unseen or etcd_monitor:namesake_has_quorum == 0)
 
         # Members that cannot be measured. If a whole cluster cannot, its members may have no series,
         # so their names come from their pages.
@@ -3013,6 +3147,7 @@ spec:
           expr: |-
             group by (job, instance) (etcd_monitor:exporter_lost and on (job, instance) up == 0)
             unless on (job, instance) (etcd_monitor:exporter_cluster unless on (cluster) etcd_monitor_cluster_up)
+            unless on (job, instance) etcd_monitor:exporter_missed
             # A /probe target gives way to its exporter.
             unless on (job, instance) (etcd_monitor:probe_target and on (cluster) (etcd_monitor:exporter_lost unless etcd_monitor:probe_target))
 
@@ -3078,7 +3213,7 @@ spec:
             dashboard_url: /d/etcd-monitor-cluster
 
         # A target label `cluster` replaces ours unless Prometheus honours our labels. Then
-        # a healthy cluster hides that another has failed, and no rule can undo that.
+        # all clusters of the exporter are namesakes, and no alert can say which one has failed.
         - alert: EtcdMonitorLabelsReplaced
           expr: group by (cluster, job, instance) (last_over_time(etcd_monitor_cluster_up{exported_cluster!=""}[3m]))
           for: 10m
@@ -3087,7 +3222,7 @@ spec:
             summary: 'All clusters monitored by etcd-monitor {{ $labels.instance }} appear as etcd cluster {{ $labels.cluster }}.'
             description: >-
               Prometheus is overwriting the `cluster` label on metrics from etcd-monitor at {{ $labels.instance }} with a target label.
-              If the exporter monitors several clusters, a healthy one hides the failure of another.
+              If the exporter monitors several clusters, alerts and dashboards cannot tell them apart.
             resolved: 'All clusters monitored by etcd-monitor {{ $labels.instance }} appeared as etcd cluster {{ $labels.cluster }}.'
             command: etcd-monitor check prometheus http://localhost:9090
             run_on: the Prometheus host
@@ -3162,12 +3297,13 @@ spec:
               and on (cluster) etcd_monitor:quorum_seen
               unless on (cluster) last_over_time(etcd_monitor_cluster_has_quorum[4m])
             )
+            or group by (cluster) (min_over_time(etcd_monitor:namesake_quorum_unknown[3m]) == 1 and etcd_monitor:namesake_quorum_unknown offset 3m)
             or (
               # holds
               group by (cluster) (ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"})
               and on (cluster) etcd_monitor:cluster_unseen
               # clears
-              unless on (cluster) etcd_monitor_cluster_has_quorum
+              unless on (cluster) (etcd_monitor_cluster_has_quorum unless on (cluster) etcd_monitor:namesake_unseen)
             )
           for: 3m
           keep_firing_for: 3m

@@ -20,6 +20,11 @@ type Track struct {
 	clusterID ID // the cluster that the list field describes
 	list      []ListedMember
 	lastRound time.Time
+
+	// Seen is the cluster that responded last, even without a quorum. Replaced is the one that it took over from
+	// during an outage, as after a restore. Either is the zero value if there was none.
+	Seen, Replaced Membership
+	inOutage       bool // the last round confirmed no quorum
 }
 
 // Leader returns the last confirmed leader and term, or the zero value if there has been none.
@@ -54,6 +59,16 @@ func (t Track) Next(v Verdict) (Track, []Change) {
 		return t, nil
 	}
 	t.lastRound = v.Start
+	if v.MainCluster != 0 && len(v.List) > 0 {
+		if v.MainCluster != t.Seen.Main {
+			t.Replaced = Membership{}
+			if t.inOutage { // Otherwise, the endpoints were changed, and the other cluster may live on.
+				t.Replaced = t.Seen
+			}
+		}
+		t.Seen = Membership{Main: v.MainCluster, List: v.List}
+	}
+	t.inOutage = !IsTrue(v.HasQuorum)
 
 	var changes []Change
 	if c := v.Leader; c.Leader != 0 {

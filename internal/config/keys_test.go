@@ -42,11 +42,12 @@ var samples = map[string]sample{
 	"thresholds.keys_fall_ratio":         {"0.05 | 1", "0 | -0.1 | .nan | .inf", "is no"},
 	"thresholds.db_quota_ratio_critical": {"0.8 | 1", "0 | -0.1 | .nan | .inf", "is no"},
 
-	"prometheus.cluster_label": {"etcd_cluster | namespace", "'' | a-b | __a | job | member | inf", "label"},
-	"prometheus.keep_labels":   {"[] | [team, namespace]", "[a.b] | [le] | [cluster] | [a, a]", ""},
-	"prometheus.custom_rules":  {"{} | {EtcdMemberDown: {for: 15m}}", "{EtcdMemberDwon: {}}", "did you mean"},
-	"prometheus.helper_alerts": {"true | false | watchdog", "maybe", "is not one of"},
-	"prometheus.etcd_selector": {`'' | job="etcd" | '{a=~"b.*", c!=""}'`, `etcd | job=etcd | a=~"(" | __name__="up"`, ""},
+	"prometheus.cluster_label":  {"etcd_cluster | namespace", "'' | a-b | __a | job | member | inf", "label"},
+	"prometheus.exporter_group": {"'' | monitoring/etcd-monitor", "[a]", ""},
+	"prometheus.keep_labels":    {"[] | [team, namespace]", "[a.b] | [le] | [cluster] | [a, a]", ""},
+	"prometheus.custom_rules":   {"{} | {EtcdMemberDown: {for: 15m}}", "{EtcdMemberDwon: {}}", "did you mean"},
+	"prometheus.helper_alerts":  {"true | false | watchdog", "maybe", "is not one of"},
+	"prometheus.etcd_selector":  {`'' | job="etcd" | '{a=~"b.*", c!=""}'`, `etcd | job=etcd | a=~"(" | __name__="up"`, ""},
 
 	"maintenance.defragment.min_quota_share": {"0 | 1", "1.5 | -1", "is not between 0 and 1"},
 	"maintenance.defragment.hours":           {"'' | 22:00-05:30 | '00:00-06:00'", "22-6 | 25:00-01:00 | 01:00-01:00", ""},

@@ -22,7 +22,7 @@ groups:
             group by (cluster, member, alarm) (ALERTS{alertname="EtcdAlarmActive",alertstate="firing"})
             and on (cluster) etcd_monitor:cluster_unseen
             # clears
-            unless on (cluster) etcd_monitor_member_alarm_active
+            unless on (cluster) (etcd_monitor_member_alarm_active unless on (cluster) etcd_monitor:namesake_unseen)
           )
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: alarm_active, type: system_alarm}

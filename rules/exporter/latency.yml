@@ -298,7 +298,8 @@ groups:
             0 * group by (cluster, op) (ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="critical"})
             and on (cluster) last_over_time(etcd_monitor:cluster_unseen[5m])
             # clears
-            unless on (cluster, op) etcd_monitor:probes_bad:ratio5m <= 14.4 * 0.001
+            # Without the exporter, the limit is forgotten before the probes are, and none counts as slow.
+            unless on (cluster, op) (etcd_monitor:probes_bad:ratio5m <= 14.4 * 0.001 unless on (cluster) etcd_monitor:exporter_missed)
           )
         for: 2m
         labels: {severity: critical, origin: exporter, kind: latency_slo_burn, type: high_latency}

@@ -118,7 +118,12 @@ groups:
               )
             )
           )
-          unless on (cluster) etcd_monitor_cluster_up
+          # Another exporter monitors the cluster, and not just one of the same name.
+          unless on (cluster, job, instance) (
+            (last_over_time(etcd_monitor:exporter_cluster[5m]) or etcd_monitor:exporter_lost or etcd_monitor:exporter_missed)
+            and on (cluster) etcd_monitor_cluster_up
+            unless on (cluster, job, instance) (etcd_monitor:exporter_without_peer unless on (cluster, job, instance) etcd_monitor_cluster_up)
+          )
 
       # Clusters whose quorum was confirmed in the last day, which proves that the login once
       # worked.
@@ -157,6 +162,7 @@ groups:
             )
           )
           unless on (cluster) etcd_monitor_cluster_has_quorum == 1
+          or group by (cluster) (etcd_monitor:namesake_unseen or etcd_monitor:namesake_has_quorum == 0)
 
       # Members that cannot be measured. If a whole cluster cannot, its members may have no series,
       # so their names come from their pages.
@@ -210,6 +216,7 @@ groups:
         expr: |-
           group by (job, instance) (etcd_monitor:exporter_lost and on (job, instance) up == 0)
           unless on (job, instance) (etcd_monitor:exporter_cluster unless on (cluster) etcd_monitor_cluster_up)
+          unless on (job, instance) etcd_monitor:exporter_missed
           # A /probe target gives way to its exporter.
           unless on (job, instance) (etcd_monitor:probe_target and on (cluster) (etcd_monitor:exporter_lost unless etcd_monitor:probe_target))
 
@@ -275,7 +282,7 @@ groups:
           dashboard_url: /d/etcd-monitor-cluster
 
       # A target label `cluster` replaces ours unless Prometheus honours our labels. Then
-      # a healthy cluster hides that another has failed, and no rule can undo that.
+      # all clusters of the exporter are namesakes, and no alert can say which one has failed.
       - alert: EtcdMonitorLabelsReplaced
         expr: group by (cluster, job, instance) (last_over_time(etcd_monitor_cluster_up{exported_cluster!=""}[3m]))
         for: 10m
@@ -284,7 +291,7 @@ groups:
           summary: 'All clusters monitored by etcd-monitor {{ $labels.instance }} appear as etcd cluster {{ $labels.cluster }}.'
           description: >-
             Prometheus is overwriting the `cluster` label on metrics from etcd-monitor at {{ $labels.instance }} with a target label.
-            If the exporter monitors several clusters, a healthy one hides the failure of another.
+            If the exporter monitors several clusters, alerts and dashboards cannot tell them apart.
           resolved: 'All clusters monitored by etcd-monitor {{ $labels.instance }} appeared as etcd cluster {{ $labels.cluster }}.'
           command: etcd-monitor check prometheus http://localhost:9090
           run_on: the Prometheus host
@@ -359,12 +366,13 @@ groups:
             and on (cluster) etcd_monitor:quorum_seen
             unless on (cluster) last_over_time(etcd_monitor_cluster_has_quorum[4m])
           )
+          or group by (cluster) (min_over_time(etcd_monitor:namesake_quorum_unknown[3m]) == 1 and etcd_monitor:namesake_quorum_unknown offset 3m)
           or (
             # holds
             group by (cluster) (ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"})
             and on (cluster) etcd_monitor:cluster_unseen
             # clears
-            unless on (cluster) etcd_monitor_cluster_has_quorum
+            unless on (cluster) (etcd_monitor_cluster_has_quorum unless on (cluster) etcd_monitor:namesake_unseen)
           )
         for: 3m
         keep_firing_for: 3m

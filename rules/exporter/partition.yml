@@ -8,6 +8,7 @@ groups:
         expr: >-
           min by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m]))
           != on (cluster) max by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m]))
+          unless on (cluster) etcd_monitor:namesake_has_quorum == 0
           unless on (cluster) (
             time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60 and etcd_monitor_cluster_has_quorum
             unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
@@ -94,7 +95,7 @@ groups:
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
       # Two exporters that call different clusters by the same name, often "default".
-      # Alerts combine all exporters of a cluster name, so they would mix them up. A
+      # Each one's outages page, but warnings and dashboards mix them up. A
       # single exporter can report two IDs while an endpoint of a restored cluster is not
       # responding, so the total must exceed the number that any one exporter reports.
       - alert: EtcdClusterIDMismatch

@@ -13,8 +13,8 @@ groups:
             unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
           )
 
-      # An election takes seconds, so `for` is a minute. If two exporters disagree, the one that
-      # sees a quorum is right, because its read succeeded. Outages shorter than `for` count if they
+      # An election takes seconds, so `for` is a minute. If two exporters of one cluster disagree, the one
+      # that sees a quorum is right, because its read succeeded. Outages shorter than `for` count if they
       # recur so often that keep_firing_for joins them. An exporter or a last member that keeps
       # crashing never responds for a whole minute, and needs the five-minute range.
       # keep_firing_for lasts as long as the failures stay in the windows of the burn rates.
@@ -23,17 +23,20 @@ groups:
         expr: |-
           # starts
           (
-            max by (cluster) (
-              # If short outages keep recurring, the worst recent sample counts.
-              (
-                min_over_time(etcd_monitor_cluster_has_quorum[2m])
-                and resets(etcd_monitor_cluster_has_quorum[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_has_quorum[20m]) < 0.9
-              )
-              # Otherwise the latest sample counts, even after a lost scrape.
-              or etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])
-              # If no exporter has one, as in a crash loop, the best recent sample counts.
-              or on (cluster) max_over_time(etcd_monitor_cluster_has_quorum[5m])
-            ) == 0
+            (
+              max by (cluster) (
+                # If short outages keep recurring, the worst recent sample counts.
+                (
+                  min_over_time(etcd_monitor_cluster_has_quorum[2m])
+                  and resets(etcd_monitor_cluster_has_quorum[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_has_quorum[20m]) < 0.9
+                )
+                # Otherwise the latest sample counts, even after a lost scrape.
+                or etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])
+                # If no exporter has one, as in a crash loop, the best recent sample counts.
+                or on (cluster) max_over_time(etcd_monitor_cluster_has_quorum[5m])
+              ) == 0
+              or min by (cluster) (etcd_monitor:namesake_has_quorum) == 0
+            )
             # A single scrape may only have caught an election.
             unless on (cluster) etcd_monitor:quorum_unsettled
           )
@@ -42,7 +45,7 @@ groups:
             group by (cluster) (ALERTS{alertname="EtcdQuorumLost",alertstate="firing"})
             and on (cluster) etcd_monitor:cluster_unseen
             # clears
-            unless on (cluster) etcd_monitor_cluster_has_quorum
+            unless on (cluster) (etcd_monitor_cluster_has_quorum unless on (cluster) etcd_monitor:namesake_unseen)
           )
         for: 1m
         keep_firing_for: 5m
@@ -53,7 +56,9 @@ groups:
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_lost'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_lost'}[2m]))"
             $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
             {{ if $value }}{{ $labels.cluster }} cannot be checked right now. The alert keeps firing until recovery is confirmed
-            {{- else if printf "etcd_monitor_cluster_has_quorum{cluster=%q} == 1" $labels.cluster | query }}The quorum is back for now, but
+            {{- else if printf "etcd_monitor_cluster_has_quorum{cluster=%q} == 0 and on (cluster) etcd_monitor:namesake_has_quorum == 0" $labels.cluster | query }}Several
+            clusters have this name. Writes are failing in the one that {{ range printf "topk(1, etcd_monitor_cluster_has_quorum{cluster=%q} == 0)" $labels.cluster | query }}{{ .Labels.instance }}{{ end }} monitors
+            {{- else if printf "etcd_monitor_cluster_has_quorum{cluster=%q} == 1 unless on (cluster) etcd_monitor:namesake_unseen" $labels.cluster | query }}The quorum is back for now, but
             writes to {{ $labels.cluster }} fail in each outage
             {{- else }}Writes to {{ $labels.cluster }} are failing{{ end }}. Do not remove members or use --force-new-cluster.
           resolved: 'etcd cluster {{ $labels.cluster }} had lost its quorum.'
@@ -79,12 +84,13 @@ groups:
             # If no exporter has one, the best recent sample counts.
             or on (cluster) max_over_time(etcd_monitor_cluster_up[5m])
           ) == 0
+          or min by (cluster) (etcd_monitor:namesake_up) == 0
           or (
             # holds
             group by (cluster) (ALERTS{alertname="EtcdClusterUnreachable",alertstate="firing"})
             and on (cluster) etcd_monitor:cluster_unseen
             # clears
-            unless on (cluster) etcd_monitor_cluster_has_quorum
+            unless on (cluster) (etcd_monitor_cluster_has_quorum unless on (cluster) etcd_monitor:namesake_unseen)
           )
         for: 2m
         keep_firing_for: 5m
@@ -95,6 +101,8 @@ groups:
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cluster_unreachable'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cluster_unreachable'}[2m]))"
             $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
             {{ if $value }}{{ $labels.cluster }} cannot be checked right now. The alert keeps firing until recovery is confirmed
+            {{- else if printf "etcd_monitor_cluster_up{cluster=%q} == 0 and on (cluster) etcd_monitor:namesake_up == 0" $labels.cluster | query }}Several
+            clusters may have this name. etcd-monitor at {{ range printf "topk(1, etcd_monitor_cluster_up{cluster=%q} == 0)" $labels.cluster | query }}{{ .Labels.instance }}{{ end }} cannot reach its own
             {{- else if printf "etcd_monitor_cluster_up{cluster=%q} == 1" $labels.cluster | query }}{{ $labels.cluster }} is responding
             for now, after repeated outages
             {{- else }}etcd-monitor cannot reach {{ $labels.cluster }}{{ end }}. Clients may or may not be affected.
@@ -206,7 +214,10 @@ groups:
           (
             # The member seems to be cut off, and no exporter sees a quorum.
             max by (cluster, member) (etcd_monitor_member_partition_suspected or last_over_time(etcd_monitor_member_partition_suspected[1m])) == 1
-            and on (cluster) max by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0
+            and on (cluster) (
+              max by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0
+              or etcd_monitor:namesake_has_quorum == 0
+            )
           )
           # A single scrape may only have caught an election.
           unless on (cluster) etcd_monitor:quorum_unsettled
@@ -234,12 +245,13 @@ groups:
           # starts
           # No voting member accepts new connections.
           max by (cluster) (last_over_time(etcd_monitor_cluster_accepts_connections[150s])) == 0
+          or min by (cluster) (etcd_monitor:namesake_accepts_connections) == 0
           or (
             # holds
             group by (cluster) (ALERTS{alertname="EtcdNewConnectionsFailing",alertstate="firing",severity="critical"})
             and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor_member_accepts_connections == 0)
             # clears
-            unless on (cluster) etcd_monitor_cluster_accepts_connections
+            unless on (cluster) (etcd_monitor_cluster_accepts_connections unless on (cluster) etcd_monitor:namesake_unseen)
           )
         for: 3m
         keep_firing_for: 3m

@@ -48,6 +48,17 @@ groups:
           etcd_monitor:grpc_errors:ratio1h > 14.4 * 0.001
           and on (cluster) etcd_monitor:grpc_errors:ratio5m > 14.4 * 0.001
 
+      # Clusters with a member whose requests were counted in the last hour, and are not now, although it
+      # is not down. They may be the ones that fail.
+      - record: etcd_monitor:requests_unseen
+        expr: >-
+          group by (cluster) (
+            last_over_time(etcd_monitor_member_grpc_requests_total{code="OK"}[1h])
+            and on (cluster, member) (etcd_monitor_member_up or etcd_monitor_member_digest_error)
+            unless on (cluster, member) etcd_monitor_member_grpc_requests_total
+            unless on (cluster, member) max by (cluster, member) (etcd_monitor_member_up) == 0
+          )
+
       # Whether requests failed at half that rate or more in the last two minutes, 1 or 0. A member that
       # has been restarted has no series for errors.
       - record: etcd_monitor:grpc_errors:ongoing
@@ -56,6 +67,7 @@ groups:
             rate(etcd_monitor_member_grpc_requests_total{method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream", code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"}[2m])
             or 0 * rate(etcd_monitor_member_grpc_requests_total{code="OK"}[2m])
           )) > bool on (cluster) 7.2 * 0.001 * etcd_monitor:grpc_requests:rate5m
+          unless on (cluster) etcd_monitor:requests_unseen
 
       # There are enough requests and enough history, and no outage page already reports that requests
       # are failing. With hardly any traffic, the ratio is noise. A single episode that ends before the
@@ -84,7 +96,7 @@ groups:
             0 * group by (cluster) (ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"})
             and on (cluster) (last_over_time(etcd_monitor:cluster_unseen[5m]) or last_over_time(etcd_monitor_member_digest_error[5m]))
             # clears
-            unless on (cluster) etcd_monitor:grpc_errors:ratio5m <= 14.4 * 0.001
+            unless on (cluster) (etcd_monitor:grpc_errors:ratio5m <= 14.4 * 0.001 unless on (cluster) etcd_monitor:requests_unseen)
           )
         for: 2m
         labels: {severity: critical, origin: exporter, kind: grpc_error_budget_burn, type: errors}

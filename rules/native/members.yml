@@ -56,6 +56,7 @@ groups:
           unless on (cluster, job, via) (etcd_server:has_leader or last_over_time(etcd_server:has_leader[2m]))
           # An exporter shows that the cluster was removed on purpose.
           unless on (cluster) etcd_monitor:cluster_removed
+          or on (cluster, job, via) etcd_server:namesake_unreachable
 
       # The quorum is not lost as long as any voting member has a leader, even if one member, or two
       # of five, have none.
@@ -86,7 +87,7 @@ groups:
           # starts
           max by (cluster, via) (label_replace(label_join(
             # No member has a leader, and this is not just one scrape during an election.
-            (etcd_server:has_quorum == 0 unless on (cluster, job, via) etcd_server:quorum_unsettled)
+            ((etcd_server:has_quorum == 0 or 0 * etcd_server:namesake_leaderless) unless on (cluster, job, via) etcd_server:quorum_unsettled)
             or (
               # Short outages keep recurring.
               min_over_time(etcd_server:has_quorum[2m]) == 0
@@ -150,7 +151,7 @@ groups:
           unless on (cluster, via) label_replace(label_join(
             (
               # A voting member can be scraped.
-              etcd_server:has_leader
+              etcd_server:has_leader unless on (cluster, job, via) etcd_server:namesake_unreachable
               # The moments between the crashes of a crash loop do not count.
               unless on (cluster, job, via) (
                 min_over_time(etcd_server:reachable[3m]) == 0
@@ -312,8 +313,8 @@ groups:
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
       # Leaders that are not peers of each other: most likely two clusters that are
-      # scraped under one name. That is no reason to page anyone, but each cluster
-      # would hide the other's loss of quorum. Last values count only if no leader is
+      # scraped under one name. That is no reason to page anyone, but their
+      # alerts are merged. Last values count only if no leader is
       # being scraped, or a leader that has just been replaced would count too.
       - alert: EtcdServerMultipleLeaders
         expr: >-
@@ -329,8 +330,8 @@ groups:
           summary: '{{ $value | humanize }} leaders are being scraped as etcd cluster {{ $labels.cluster }}.'
           description: >-
             {{ $value | humanize }} members that are scraped as {{ $labels.cluster }} are leaders. If they belong to
-            different clusters, give each cluster its own `cluster` label. Until then, one cluster can lose its leader
-            without an alert.
+            different clusters, give each cluster its own `cluster` label. Until then, alerts cannot say which one
+            they are about.
           resolved: 'Several leaders were being scraped as etcd cluster {{ $labels.cluster }}.'
           command: etcd-monitor diagnose
           run_on: each etcd host in {{ $labels.cluster }}, as root

@@ -113,12 +113,27 @@ groups:
           etcd_server:grpc_errors:ratio5m > 0.0144
           and on (cluster, job, via) sum_over_time(etcd_server:grpc_errors:rate5m[1h]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[1h]) > 0.0144
 
-      # Whether requests failed at half that rate or more in the last two minutes, 1 or 0.
+      # Clusters with a member that was scraped in the last hour, and is not now, although its peers are
+      # connected to it. Its requests may be the ones that fail.
+      - record: etcd_server:requests_unseen
+        expr: >-
+          group by (cluster, job, via) (label_replace(label_join(
+            last_over_time(etcd_server_id[1h])
+            unless on (cluster, job, server_id) etcd_server_id
+            and on (cluster, job, server_id) label_replace(etcd_network_active_peers == 1, "server_id", "$1", "Remote", "(.*)")
+          , "was", "", "job"), "job", "", "cluster", ".+"))
+
+      # Whether requests failed at half that rate or more in the last two minutes, 1 or 0. That is unknown
+      # if a member that had failures can no longer be scraped.
       - record: etcd_server:grpc_errors:ongoing
         expr: >-
           sum by (cluster, job, via) (label_replace(label_join(
             rate(grpc_server_handled_total{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss"}[2m])
           , "was", "", "job"), "job", "", "cluster", ".+")) > bool on (cluster, job, via) 0.0072 * etcd_server:grpc_requests:rate5m
+          unless on (cluster, job, via) label_replace(label_join(
+            rate(grpc_server_handled_total{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss"}[5m]) > 0
+            unless on (cluster, job, instance) grpc_server_handled_total{grpc_type="unary", grpc_code="OK"}
+          , "was", "", "job"), "job", "", "cluster", ".+")
 
       # Tested in rules/tests/native_requests.yml.
       - alert: EtcdServerGRPCErrorBudgetBurn
@@ -152,9 +167,11 @@ groups:
             # holds
             0 * group by (cluster, via) (ALERTS{alertname="EtcdServerGRPCErrorBudgetBurn",alertstate="firing"})
             and on (cluster, via) label_replace(label_join(
-              last_over_time(etcd_server:cluster_unseen[5m])
-              # clears
-              unless etcd_server:grpc_errors:ratio5m <= 0.0144
+              etcd_server:requests_unseen or (
+                last_over_time(etcd_server:cluster_unseen[5m])
+                # clears
+                unless etcd_server:grpc_errors:ratio5m <= 0.0144
+              )
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
           )
         for: 2m

@@ -1,7 +1,7 @@
 # The state of one cluster or member must not affect the alerts of others. If
 # exporters disagree, the rules decide which one counts. '1x3' is 1 1 1 1.
-rule_files: [../exporter/thresholds.yml, ../exporter/quorum.yml, ../exporter/partition.yml, ../exporter/members.yml]
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-quorum, etcd-monitor-partition, etcd-monitor-members]
+rule_files: [../exporter/thresholds.yml, ../exporter/namesakes.yml, ../exporter/quorum.yml, ../exporter/partition.yml, ../exporter/members.yml]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-partition, etcd-monitor-members]
 evaluation_interval: 30s
 
 tests:

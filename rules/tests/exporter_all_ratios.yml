@@ -1,7 +1,7 @@
 # Alerts that look back a whole day, with 26 hours of requests. There is a sample
 # every two minutes. '0+5x3' is 0 5 10 15.
-rule_files: [../exporter/thresholds.yml, ../exporter/quorum.yml, ../exporter/alarms.yml, ../exporter/requests.yml, ../exporter/resources.yml, ../exporter/monitoring.yml, ../exporter/input.yml]
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-quorum, etcd-monitor-alarms, etcd-monitor-requests, etcd-monitor-resources, etcd-monitor-itself, etcd-monitor-input]
+rule_files: [../exporter/thresholds.yml, ../exporter/namesakes.yml, ../exporter/quorum.yml, ../exporter/alarms.yml, ../exporter/requests.yml, ../exporter/resources.yml, ../exporter/monitoring.yml, ../exporter/input.yml]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-alarms, etcd-monitor-requests, etcd-monitor-resources, etcd-monitor-itself, etcd-monitor-input]
 evaluation_interval: 10m
 
 tests:

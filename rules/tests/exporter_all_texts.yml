@@ -1,6 +1,6 @@
 # Figures and consequences that the texts look up.
-rule_files: [../exporter/quorum.yml, ../exporter/members.yml, ../exporter/alarms.yml, ../exporter/monitoring.yml, ../exporter/input.yml]
-group_eval_order: [etcd-monitor-quorum, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-itself, etcd-monitor-input]
+rule_files: [../exporter/namesakes.yml, ../exporter/quorum.yml, ../exporter/members.yml, ../exporter/alarms.yml, ../exporter/monitoring.yml, ../exporter/input.yml]
+group_eval_order: [etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-itself, etcd-monitor-input]
 evaluation_interval: 1m
 
 tests:

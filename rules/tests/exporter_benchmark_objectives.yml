@@ -1,7 +1,7 @@
 # Which benchmark results count, and for how long. There is a sample every minute.
 # '1x3' is 1 1 1 1.
-rule_files: [../exporter/quorum.yml, ../exporter/benchmark.yml, ../exporter/monitoring.yml, ../exporter/input.yml]
-group_eval_order: [etcd-monitor-quorum, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-input]
+rule_files: [../exporter/namesakes.yml, ../exporter/quorum.yml, ../exporter/benchmark.yml, ../exporter/monitoring.yml, ../exporter/input.yml]
+group_eval_order: [etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-input]
 evaluation_interval: 1m
 
 tests:

@@ -1,6 +1,6 @@
 # Findings that have no alert of their own.
-rule_files: [../exporter/thresholds.yml, ../exporter/quorum.yml, ../exporter/members.yml, ../exporter/monitoring.yml, ../exporter/input.yml, ../exporter/causes.yml]
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-quorum, etcd-monitor-members, etcd-monitor-itself, etcd-monitor-input, etcd-monitor-causes]
+rule_files: [../exporter/thresholds.yml, ../exporter/namesakes.yml, ../exporter/quorum.yml, ../exporter/members.yml, ../exporter/monitoring.yml, ../exporter/input.yml, ../exporter/causes.yml]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-members, etcd-monitor-itself, etcd-monitor-input, etcd-monitor-causes]
 evaluation_interval: 1m
 
 tests:

@@ -1,6 +1,6 @@
 # Input that is missing. families_test.go drops the metrics of each collector.
-rule_files: [../exporter/monitoring.yml, ../exporter/input.yml]
-group_eval_order: [etcd-monitor-itself, etcd-monitor-input]
+rule_files: [../exporter/namesakes.yml, ../exporter/monitoring.yml, ../exporter/input.yml]
+group_eval_order: [etcd-monitor-namesakes, etcd-monitor-itself, etcd-monitor-input]
 evaluation_interval: 1m
 
 tests:

@@ -1,6 +1,6 @@
 # The alerts about the exporter, each by itself.
-rule_files: [../exporter/thresholds.yml, ../exporter/quorum.yml, ../exporter/monitoring.yml, ../exporter/input.yml]
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-quorum, etcd-monitor-itself, etcd-monitor-input]
+rule_files: [../exporter/thresholds.yml, ../exporter/namesakes.yml, ../exporter/quorum.yml, ../exporter/monitoring.yml, ../exporter/input.yml]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-itself, etcd-monitor-input]
 evaluation_interval: 1m
 
 tests:

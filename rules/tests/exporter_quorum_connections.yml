@@ -1,6 +1,6 @@
 # New connections fail while open ones work.
-rule_files: [../exporter/quorum.yml, ../exporter/monitoring.yml, ../exporter/input.yml]
-group_eval_order: [etcd-monitor-quorum, etcd-monitor-itself, etcd-monitor-input]
+rule_files: [../exporter/namesakes.yml, ../exporter/quorum.yml, ../exporter/monitoring.yml, ../exporter/input.yml]
+group_eval_order: [etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-itself, etcd-monitor-input]
 evaluation_interval: 1m
 
 tests:

@@ -1,7 +1,7 @@
 # Failed requests. There are 6000 requests per minute. From 40m on, some of them
 # fail.
-rule_files: [../exporter/thresholds.yml, ../exporter/quorum.yml, ../exporter/alarms.yml, ../exporter/requests.yml, ../exporter/monitoring.yml, ../exporter/input.yml]
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-quorum, etcd-monitor-alarms, etcd-monitor-requests, etcd-monitor-itself, etcd-monitor-input]
+rule_files: [../exporter/thresholds.yml, ../exporter/namesakes.yml, ../exporter/quorum.yml, ../exporter/alarms.yml, ../exporter/requests.yml, ../exporter/monitoring.yml, ../exporter/input.yml]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-alarms, etcd-monitor-requests, etcd-monitor-itself, etcd-monitor-input]
 evaluation_interval: 1m
 
 tests:

@@ -1,6 +1,6 @@
 # Native pages also end when an exporter shows that their subject was removed.
-rule_files: [../exporter/monitoring.yml, ../exporter/endpoints.yml, ../exporter/input.yml, ../native/members.yml, ../native/removals.yml, ../native/elections.yml, ../native/space.yml]
-group_eval_order: [etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-input, etcd-native-members, etcd-native-reachability, etcd-native-removals, etcd-native-elections, etcd-native-database]
+rule_files: [../exporter/namesakes.yml, ../exporter/monitoring.yml, ../exporter/endpoints.yml, ../exporter/input.yml, ../native/members.yml, ../native/namesakes.yml, ../native/removals.yml, ../native/elections.yml, ../native/space.yml]
+group_eval_order: [etcd-monitor-namesakes, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-input, etcd-native-members, etcd-native-reachability, etcd-native-namesakes, etcd-native-removals, etcd-native-elections, etcd-native-database]
 evaluation_interval: 1m
 
 tests:

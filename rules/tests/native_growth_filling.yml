@@ -1,6 +1,6 @@
 # Growth over minutes. internal/tests/ruletest/filling_test.go generates more shapes and speeds.
-rule_files: [../native/members.yml, ../native/removals.yml, ../native/elections.yml, ../native/growth.yml]
-group_eval_order: [etcd-native-members, etcd-native-reachability, etcd-native-removals, etcd-native-elections, etcd-native-growth]
+rule_files: [../native/members.yml, ../native/namesakes.yml, ../native/removals.yml, ../native/elections.yml, ../native/growth.yml]
+group_eval_order: [etcd-native-members, etcd-native-reachability, etcd-native-namesakes, etcd-native-removals, etcd-native-elections, etcd-native-growth]
 evaluation_interval: 1m
 
 tests:

@@ -1,6 +1,6 @@
 # Quorum and leaders, as reported by the members. '1x3' is 1 1 1 1.
-rule_files: [../native/members.yml, ../native/removals.yml, ../native/elections.yml, ../native/latency.yml, ../native/requests.yml, ../native/writes.yml, ../native/raft.yml, ../native/space.yml, ../native/growth.yml, ../native/resources.yml, ../native/revision.yml, ../native/input.yml, ../native/causes.yml, ../native/returns.yml]
-group_eval_order: [etcd-native-members, etcd-native-reachability, etcd-native-removals, etcd-native-elections, etcd-native-latency, etcd-native-requests, etcd-native-writes, etcd-native-raft, etcd-native-database, etcd-native-growth, etcd-native-resources, etcd-native-revision, etcd-native-input, etcd-native-causes, etcd-native-returns]
+rule_files: [../native/members.yml, ../native/namesakes.yml, ../native/removals.yml, ../native/elections.yml, ../native/latency.yml, ../native/requests.yml, ../native/writes.yml, ../native/raft.yml, ../native/space.yml, ../native/growth.yml, ../native/resources.yml, ../native/revision.yml, ../native/input.yml, ../native/causes.yml, ../native/returns.yml]
+group_eval_order: [etcd-native-members, etcd-native-reachability, etcd-native-namesakes, etcd-native-removals, etcd-native-elections, etcd-native-latency, etcd-native-requests, etcd-native-writes, etcd-native-raft, etcd-native-database, etcd-native-growth, etcd-native-resources, etcd-native-revision, etcd-native-input, etcd-native-causes, etcd-native-returns]
 evaluation_interval: 30s
 
 tests:
@@ -464,7 +464,7 @@ tests:
               summary: 2 leaders are being scraped as etcd cluster etcd.
               description: >-
                 2 members that are scraped as etcd are leaders. If they belong to different clusters, give each
-                cluster its own `cluster` label. Until then, one cluster can lose its leader without an alert.
+                cluster its own `cluster` label. Until then, alerts cannot say which one they are about.
               resolved: Several leaders were being scraped as etcd cluster etcd.
               command: etcd-monitor diagnose
               run_on: each etcd host in etcd, as root

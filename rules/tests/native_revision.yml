@@ -1,6 +1,6 @@
 # A revision that goes back in etcd's own metrics, at the shortest and the longest scrape interval.
-rule_files: [../native/members.yml, ../native/removals.yml, ../native/elections.yml, ../native/revision.yml]
-group_eval_order: [etcd-native-members, etcd-native-reachability, etcd-native-removals, etcd-native-elections, etcd-native-revision]
+rule_files: [../native/members.yml, ../native/namesakes.yml, ../native/removals.yml, ../native/elections.yml, ../native/revision.yml]
+group_eval_order: [etcd-native-members, etcd-native-reachability, etcd-native-namesakes, etcd-native-removals, etcd-native-elections, etcd-native-revision]
 evaluation_interval: 1m
 
 tests:

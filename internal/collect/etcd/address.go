@@ -71,7 +71,7 @@ func Secure(url string) bool {
 // Loopback reports whether the URL leads to this host: to a socket, to localhost or
 // to a loopback address. It does not resolve names.
 func Loopback(url string) bool {
-	host := hostOf(url)
+	host := HostOf(url)
 	if host == "localhost" || config.Socket(url) != "" {
 		return true
 	}
@@ -140,9 +140,9 @@ func HTTP(endpoint string) string {
 	return "http://localhost"
 }
 
-// hostOf returns the host of a URL, without port and brackets. For a socket, it is the
+// HostOf returns the host of a URL, without port and brackets. For a socket, it is the
 // name that etcd's client expects in the certificate: the last part of the path.
-func hostOf(raw string) string {
+func HostOf(raw string) string {
 	if socket := config.Socket(raw); socket != "" {
 		host, _, _ := strings.Cut(filepath.Base(socket), ":")
 		return host

@@ -131,7 +131,7 @@ func (t *trust) report(file string, err error) {
 func (t *trust) clientConfig(endpoint, serverName string) *tls.Config {
 	host := serverName
 	if host == "" {
-		host, _, _ = strings.Cut(hostOf(endpoint), "%") // a zone
+		host, _, _ = strings.Cut(HostOf(endpoint), "%") // a zone
 	}
 	c := &tls.Config{
 		MinVersion:         tls.VersionTLS12,
@@ -155,9 +155,9 @@ func (t *trust) clientConfig(endpoint, serverName string) *tls.Config {
 // other members. Nothing is sent there, so any certificate will do.
 func (t *trust) peerConfig(endpoint string) *tls.Config {
 	return &tls.Config{
-		MinVersion: tls.VersionTLS12, ServerName: hostOf(endpoint), InsecureSkipVerify: true,
+		MinVersion: tls.VersionTLS12, ServerName: HostOf(endpoint), InsecureSkipVerify: true,
 		VerifyConnection: func(cs tls.ConnectionState) error {
-			host, _, _ := strings.Cut(hostOf(endpoint), "%") // a zone
+			host, _, _ := strings.Cut(HostOf(endpoint), "%") // a zone
 			t.record(endpoint, "peer", host, cs.PeerCertificates)
 			return nil
 		},

@@ -143,7 +143,8 @@ func Check(o Options) error {
 func assemble(o Options, naming *config.Naming, stored storage) (*App, error) {
 	probes := collector.NewProbes()
 	exporter, err := collector.New(collector.Options{
-		Collectors: o.Collectors, Probes: probes, Logger: o.Logger, Site: naming.Site, NoProcessMetrics: o.API.NoProcessMetrics,
+		Collectors: o.Collectors, Probes: probes, Logger: o.Logger, Site: naming.Site,
+		NoProcessMetrics: o.API.NoProcessMetrics, Group: o.API.ExporterGroup,
 	})
 	if err != nil {
 		return nil, err

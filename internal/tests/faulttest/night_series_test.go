@@ -138,6 +138,7 @@ func (m moment) scrapeAddress(s sampler, i int, hasCluster bool) {
 func (m moment) reportCluster(s sampler, i int) {
 	reaches := func(member int) bool { return m.runs(member) && !m.has(i, exporterCut) }
 	s.flag("etcd_monitor_cluster_up", m.howMany(reaches) > 0)
+	s.with("subject=%q", m.cluster).gauge("etcd_monitor_cluster_identity", 1)
 	s.with(`collector="quorum"`).gauge("etcd_monitor_scrape_collector_success", 1)
 	switch {
 	case m.howMany(reaches) == 0:
@@ -226,6 +227,10 @@ func (m moment) reportMember(s sampler, i int) {
 	if !m.collects("digest") {
 		return
 	}
+	if m.has(i, unreadable) {
+		s.with(`reason="timeout"`).gauge("etcd_monitor_member_digest_error", 1)
+		return
+	}
 
 	m.syncs(s, i, "etcd_monitor_member_wal_fsync_duration_seconds")
 	if m.floorGauge && m.serves(i) {
@@ -277,7 +282,7 @@ func (m moment) scrapeMember(s sampler, i int) {
 }
 
 func (m moment) requests(s sampler, member int, metric, label string) {
-	works := m.serves(member) && m.writable()
+	works := m.serves(member) && m.writable() && !m.has(member, failingRequests)
 	s.with(`%s="OK"`, label).counter(metric, m.busy && works)
 	if m.busy {
 		s.with(`%s="Unavailable"`, label).counter(metric, !works)

@@ -75,11 +75,17 @@ func (e *exporter) kill() error {
 // startExporter runs etcd-monitor at the address, with the given flags.
 func startExporter(t testing.TB, address string, flags ...string) *exporter {
 	t.Helper()
+	return startExporterOfDefault(t, address, append([]string{"--cluster.name=c1"}, flags...)...)
+}
+
+// startExporterOfDefault is like startExporter, but gives the cluster no name.
+func startExporterOfDefault(t testing.TB, address string, flags ...string) *exporter {
+	t.Helper()
 	suite.Starts(t, "etcd-monitor")
 	etcdtest.OK(t, buildExporter())
 
 	e := &exporter{address: address}
-	args := append([]string{"--web.listen-address=" + e.address, "--cluster.name=c1", "--log.level=warn"}, flags...)
+	args := append([]string{"--web.listen-address=" + e.address, "--log.level=warn"}, flags...)
 	e.cmd = exec.Command(exporterBinary, args...)
 	log, err := os.Create(filepath.Join(t.TempDir(), "exporter.log"))
 	if err != nil {

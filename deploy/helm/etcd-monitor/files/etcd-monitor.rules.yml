@@ -81,6 +81,84 @@ groups:
         expr: |-
           max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="keys_fall_min"}[3m])) or group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m])) * 100
         labels: {name: keys_fall_min}
+  - name: etcd-monitor-namesakes
+    rules:
+      - record: etcd_monitor:identity
+        expr: |-
+          group by («cluster:», subject«keep:, LABEL») ((
+            etcd_monitor_cluster_identity
+            or ignoring (subject) (last_over_time(etcd_monitor_cluster_identity[5m]) and on (job, instance) up)
+          ) == 1)
+      - record: etcd_monitor:namesake
+        expr: |-
+          etcd_monitor:identity and on («cluster:»«keep:, LABEL») count by («cluster:»«keep:, LABEL») (etcd_monitor:identity) > 1
+      - record: etcd_monitor:namesake_has_quorum
+        expr: |-
+          max by («cluster:», subject«keep:, LABEL») (
+            (
+              2 + (
+                (
+                  min_over_time(etcd_monitor_cluster_has_quorum[2m])
+                  and resets(etcd_monitor_cluster_has_quorum[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_has_quorum[20m]) < 0.9
+                )
+                or etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])
+              )
+              or max_over_time(etcd_monitor_cluster_has_quorum[5m])
+            )
+            + ignoring (subject) group_right () 0 * last_over_time(etcd_monitor_cluster_identity[5m])
+          ) % 2
+          and on («cluster:», subject«keep:, LABEL») etcd_monitor:namesake
+      - record: etcd_monitor:namesake_up
+        expr: |-
+          max by («cluster:», subject«keep:, LABEL») (
+            (
+              2 + (
+                (
+                  min_over_time(etcd_monitor_cluster_up[3m])
+                  and resets(etcd_monitor_cluster_up[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_up[20m]) < 0.9
+                )
+                or etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])
+              )
+              or max_over_time(etcd_monitor_cluster_up[5m])
+            )
+            + ignoring (subject) group_right () 0 * last_over_time(etcd_monitor_cluster_identity[5m])
+          ) % 2
+          and on («cluster:», subject«keep:, LABEL») etcd_monitor:namesake
+      - record: etcd_monitor:namesake_accepts_connections
+        expr: |-
+          max by («cluster:», subject«keep:, LABEL») (
+            last_over_time(etcd_monitor_cluster_accepts_connections[150s])
+            + ignoring (subject) group_right () 0 * last_over_time(etcd_monitor_cluster_identity[5m])
+          ) and on («cluster:», subject«keep:, LABEL») etcd_monitor:namesake
+      - record: etcd_monitor:namesake_quorum_unknown
+        expr: |-
+          max by («cluster:», subject«keep:, LABEL») (
+            (
+              max without (reason) (
+                last_over_time(etcd_monitor_cluster_quorum_unknown{reason!~"no_answer|tls"}[1m])
+                or 0 * last_over_time(etcd_monitor_cluster_quorum_unknown[1m])
+              )
+              and max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1
+            )
+            + ignoring (subject) group_right () 0 * last_over_time(etcd_monitor_cluster_identity[5m])
+          ) and on («cluster:», subject«keep:, LABEL») etcd_monitor:namesake unless on («cluster:», subject«keep:, LABEL») (
+            last_over_time(etcd_monitor_cluster_identity[5m]) and ignoring (subject) last_over_time(etcd_monitor_cluster_has_quorum[1m])
+          )
+      - record: etcd_monitor:exporter_without_peer
+        expr: |-
+          group by («cluster:», job, instance«keep:, LABEL») (last_over_time(etcd_monitor_cluster_identity[1d]) == 1) unless on («cluster:», job, instance«keep:, LABEL») (
+            last_over_time(etcd_monitor_cluster_identity[1d]) == 1
+            and on («cluster:», subject«keep:, LABEL») (last_over_time(etcd_monitor_cluster_identity[1d]) and on («cluster:», job, instance«keep:, LABEL») etcd_monitor_cluster_up)
+          )
+      - record: etcd_monitor:namesake_unseen
+        expr: |-
+          group by («cluster:»«keep:, LABEL») (
+            etcd_monitor:namesake_up == 0 or etcd_monitor:namesake_quorum_unknown
+            or (
+              etcd_monitor:exporter_missed and on («cluster:»«keep:, LABEL») etcd_monitor_cluster_up
+              unless on («cluster:», job, instance«keep:, LABEL») last_over_time(etcd_monitor_cluster_up[1m])
+            )
+          )
   - name: etcd-monitor-quorum
     rules:
       - record: etcd_monitor:quorum_unsettled
@@ -94,17 +172,20 @@ groups:
         expr: |-
           # starts
           (
-            max by («cluster:»«keep:, LABEL») (
-              # If short outages keep recurring, the worst recent sample counts.
-              (
-                min_over_time(etcd_monitor_cluster_has_quorum[2m])
-                and resets(etcd_monitor_cluster_has_quorum[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_has_quorum[20m]) < 0.9
-              )
-              # Otherwise the latest sample counts, even after a lost scrape.
-              or etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])
-              # If no exporter has one, as in a crash loop, the best recent sample counts.
-              or on («cluster:»«keep:, LABEL») max_over_time(etcd_monitor_cluster_has_quorum[5m])
-            ) == 0
+            (
+              max by («cluster:»«keep:, LABEL») (
+                # If short outages keep recurring, the worst recent sample counts.
+                (
+                  min_over_time(etcd_monitor_cluster_has_quorum[2m])
+                  and resets(etcd_monitor_cluster_has_quorum[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_has_quorum[20m]) < 0.9
+                )
+                # Otherwise the latest sample counts, even after a lost scrape.
+                or etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])
+                # If no exporter has one, as in a crash loop, the best recent sample counts.
+                or on («cluster:»«keep:, LABEL») max_over_time(etcd_monitor_cluster_has_quorum[5m])
+              ) == 0
+              or min by («cluster:»«keep:, LABEL») (etcd_monitor:namesake_has_quorum) == 0
+            )
             # A single scrape may only have caught an election.
             unless on («cluster:»«keep:, LABEL») etcd_monitor:quorum_unsettled
           )
@@ -113,7 +194,7 @@ groups:
             group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdQuorumLost",alertstate="firing"})
             and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen
             # clears
-            unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_has_quorum
+            unless on («cluster:»«keep:, LABEL») (etcd_monitor_cluster_has_quorum unless on («cluster:»«keep:, LABEL») etcd_monitor:namesake_unseen)
           )
         for: 1m
         keep_firing_for: 5m
@@ -121,7 +202,7 @@ groups:
         annotations:
           summary: 'etcd cluster {{ $labels.«cluster:» }} {{ if printf "resets(etcd_monitor_cluster_has_quorum{«cluster:»=%q«keep:,LABEL=%q»}[20m]) >= 4" $labels.«cluster:»«keep: $labels.LABEL» | query }}keeps losing{{ else }}has lost{{ end }} its quorum.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='quorum_lost'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='quorum_lost'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }}{{ .Labels.cause }} {{ end -}} {{ if $value }}{{ $labels.«cluster:» }} cannot be checked right now. The alert keeps firing until recovery is confirmed {{- else if printf "etcd_monitor_cluster_has_quorum{«cluster:»=%q«keep:,LABEL=%q»} == 1" $labels.«cluster:»«keep: $labels.LABEL» | query }}The quorum is back for now, but writes to {{ $labels.«cluster:» }} fail in each outage {{- else }}Writes to {{ $labels.«cluster:» }} are failing{{ end }}. Do not remove members or use --force-new-cluster.
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='quorum_lost'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='quorum_lost'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }}{{ .Labels.cause }} {{ end -}} {{ if $value }}{{ $labels.«cluster:» }} cannot be checked right now. The alert keeps firing until recovery is confirmed {{- else if printf "etcd_monitor_cluster_has_quorum{«cluster:»=%q«keep:,LABEL=%q»} == 0 and on («cluster:»«keep:, LABEL») etcd_monitor:namesake_has_quorum == 0" $labels.«cluster:»«keep: $labels.LABEL» | query }}Several clusters have this name. Writes are failing in the one that {{ range printf "topk(1, etcd_monitor_cluster_has_quorum{«cluster:»=%q«keep:,LABEL=%q»} == 0)" $labels.«cluster:»«keep: $labels.LABEL» | query }}{{ .Labels.instance }}{{ end }} monitors {{- else if printf "etcd_monitor_cluster_has_quorum{«cluster:»=%q«keep:,LABEL=%q»} == 1 unless on («cluster:»«keep:, LABEL») etcd_monitor:namesake_unseen" $labels.«cluster:»«keep: $labels.LABEL» | query }}The quorum is back for now, but writes to {{ $labels.«cluster:» }} fail in each outage {{- else }}Writes to {{ $labels.«cluster:» }} are failing{{ end }}. Do not remove members or use --force-new-cluster.
           resolved: 'etcd cluster {{ $labels.«cluster:» }} had lost its quorum.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
           run_on: the exporter's host, as root
@@ -142,12 +223,13 @@ groups:
             # If no exporter has one, the best recent sample counts.
             or on («cluster:»«keep:, LABEL») max_over_time(etcd_monitor_cluster_up[5m])
           ) == 0
+          or min by («cluster:»«keep:, LABEL») (etcd_monitor:namesake_up) == 0
           or (
             # holds
             group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdClusterUnreachable",alertstate="firing"})
             and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen
             # clears
-            unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_has_quorum
+            unless on («cluster:»«keep:, LABEL») (etcd_monitor_cluster_has_quorum unless on («cluster:»«keep:, LABEL») etcd_monitor:namesake_unseen)
           )
         for: 2m
         keep_firing_for: 5m
@@ -155,7 +237,7 @@ groups:
         annotations:
           summary: '{{ if printf "resets(etcd_monitor_cluster_up{«cluster:»=%q«keep:,LABEL=%q»}[20m]) >= 4" $labels.«cluster:»«keep: $labels.LABEL» | query }}etcd cluster {{ $labels.«cluster:» }} keeps becoming unreachable{{ else }}No member of etcd cluster {{ $labels.«cluster:» }} is responding{{ end }}.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='cluster_unreachable'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='cluster_unreachable'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }}{{ .Labels.cause }} {{ end -}} {{ if $value }}{{ $labels.«cluster:» }} cannot be checked right now. The alert keeps firing until recovery is confirmed {{- else if printf "etcd_monitor_cluster_up{«cluster:»=%q«keep:,LABEL=%q»} == 1" $labels.«cluster:»«keep: $labels.LABEL» | query }}{{ $labels.«cluster:» }} is responding for now, after repeated outages {{- else }}etcd-monitor cannot reach {{ $labels.«cluster:» }}{{ end }}. Clients may or may not be affected.
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='cluster_unreachable'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='cluster_unreachable'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }}{{ .Labels.cause }} {{ end -}} {{ if $value }}{{ $labels.«cluster:» }} cannot be checked right now. The alert keeps firing until recovery is confirmed {{- else if printf "etcd_monitor_cluster_up{«cluster:»=%q«keep:,LABEL=%q»} == 0 and on («cluster:»«keep:, LABEL») etcd_monitor:namesake_up == 0" $labels.«cluster:»«keep: $labels.LABEL» | query }}Several clusters may have this name. etcd-monitor at {{ range printf "topk(1, etcd_monitor_cluster_up{«cluster:»=%q«keep:,LABEL=%q»} == 0)" $labels.«cluster:»«keep: $labels.LABEL» | query }}{{ .Labels.instance }}{{ end }} cannot reach its own {{- else if printf "etcd_monitor_cluster_up{«cluster:»=%q«keep:,LABEL=%q»} == 1" $labels.«cluster:»«keep: $labels.LABEL» | query }}{{ $labels.«cluster:» }} is responding for now, after repeated outages {{- else }}etcd-monitor cannot reach {{ $labels.«cluster:» }}{{ end }}. Clients may or may not be affected.
           resolved: 'etcd cluster {{ $labels.«cluster:» }} was unreachable.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
           run_on: the exporter's host, as root
@@ -230,7 +312,10 @@ groups:
           (
             # The member seems to be cut off, and no exporter sees a quorum.
             max by («cluster:», member«keep:, LABEL») (etcd_monitor_member_partition_suspected or last_over_time(etcd_monitor_member_partition_suspected[1m])) == 1
-            and on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0
+            and on («cluster:»«keep:, LABEL») (
+              max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0
+              or etcd_monitor:namesake_has_quorum == 0
+            )
           )
           # A single scrape may only have caught an election.
           unless on («cluster:»«keep:, LABEL») etcd_monitor:quorum_unsettled
@@ -252,12 +337,13 @@ groups:
           # starts
           # No voting member accepts new connections.
           max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_accepts_connections[150s])) == 0
+          or min by («cluster:»«keep:, LABEL») (etcd_monitor:namesake_accepts_connections) == 0
           or (
             # holds
             group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdNewConnectionsFailing",alertstate="firing",severity="critical"})
             and on («cluster:»«keep:, LABEL») (etcd_monitor:cluster_unseen or etcd_monitor_member_accepts_connections == 0)
             # clears
-            unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_accepts_connections
+            unless on («cluster:»«keep:, LABEL») (etcd_monitor_cluster_accepts_connections unless on («cluster:»«keep:, LABEL») etcd_monitor:namesake_unseen)
           )
         for: 3m
         keep_firing_for: 3m
@@ -292,7 +378,7 @@ groups:
     rules:
       - alert: EtcdNetworkPartition
         expr: |-
-          min by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) != on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) unless on («cluster:»«keep:, LABEL») (
+          min by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) != on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) unless on («cluster:»«keep:, LABEL») etcd_monitor:namesake_has_quorum == 0 unless on («cluster:»«keep:, LABEL») (
             time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60 and etcd_monitor_cluster_has_quorum
             unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
           )
@@ -584,7 +670,7 @@ groups:
             group by («cluster:», member, alarm«keep:, LABEL») (ALERTS{alertname="EtcdAlarmActive",alertstate="firing"})
             and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen
             # clears
-            unless on («cluster:»«keep:, LABEL») etcd_monitor_member_alarm_active
+            unless on («cluster:»«keep:, LABEL») (etcd_monitor_member_alarm_active unless on («cluster:»«keep:, LABEL») etcd_monitor:namesake_unseen)
           )
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: alarm_active, type: system_alarm}
@@ -1395,7 +1481,8 @@ groups:
             0 * group by («cluster:», op«keep:, LABEL») (ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="critical"})
             and on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor:cluster_unseen[5m])
             # clears
-            unless on («cluster:», op«keep:, LABEL») etcd_monitor:probes_bad:ratio5m <= 14.4 * 0.001
+            # Without the exporter, the limit is forgotten before the probes are, and none counts as slow.
+            unless on («cluster:», op«keep:, LABEL») (etcd_monitor:probes_bad:ratio5m <= 14.4 * 0.001 unless on («cluster:»«keep:, LABEL») etcd_monitor:exporter_missed)
           )
         for: 2m
         labels: {severity: critical, origin: exporter, kind: latency_slo_burn, type: high_latency}
@@ -1750,12 +1837,20 @@ groups:
       - record: etcd_monitor:grpc_errors:fast_burn
         expr: |-
           etcd_monitor:grpc_errors:ratio1h > 14.4 * 0.001 and on («cluster:»«keep:, LABEL») etcd_monitor:grpc_errors:ratio5m > 14.4 * 0.001
+      - record: etcd_monitor:requests_unseen
+        expr: |-
+          group by («cluster:»«keep:, LABEL») (
+            last_over_time(etcd_monitor_member_grpc_requests_total{code="OK"}[1h])
+            and on («cluster:», member«keep:, LABEL») (etcd_monitor_member_up or etcd_monitor_member_digest_error)
+            unless on («cluster:», member«keep:, LABEL») etcd_monitor_member_grpc_requests_total
+            unless on («cluster:», member«keep:, LABEL») max by («cluster:», member«keep:, LABEL») (etcd_monitor_member_up) == 0
+          )
       - record: etcd_monitor:grpc_errors:ongoing
         expr: |-
           sum by («cluster:»«keep:, LABEL») (max by («cluster:», member, method, code«keep:, LABEL») (
             rate(etcd_monitor_member_grpc_requests_total{method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream", code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"}[2m])
             or 0 * rate(etcd_monitor_member_grpc_requests_total{code="OK"}[2m])
-          )) > bool on («cluster:»«keep:, LABEL») 7.2 * 0.001 * etcd_monitor:grpc_requests:rate5m
+          )) > bool on («cluster:»«keep:, LABEL») 7.2 * 0.001 * etcd_monitor:grpc_requests:rate5m unless on («cluster:»«keep:, LABEL») etcd_monitor:requests_unseen
       - record: etcd_monitor:requests_conclusive
         expr: |-
           etcd_monitor:grpc_requests:rate5m > 1 and on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor:grpc_requests:rate5m[10m] offset 30m) unless on («cluster:»«keep:, LABEL») ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"} unless on («cluster:»«keep:, LABEL») (
@@ -1775,7 +1870,7 @@ groups:
             0 * group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"})
             and on («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor:cluster_unseen[5m]) or last_over_time(etcd_monitor_member_digest_error[5m]))
             # clears
-            unless on («cluster:»«keep:, LABEL») etcd_monitor:grpc_errors:ratio5m <= 14.4 * 0.001
+            unless on («cluster:»«keep:, LABEL») (etcd_monitor:grpc_errors:ratio5m <= 14.4 * 0.001 unless on («cluster:»«keep:, LABEL») etcd_monitor:requests_unseen)
           )
         for: 2m
         labels: {severity: critical, origin: exporter, kind: grpc_error_budget_burn, type: errors}
@@ -2202,7 +2297,12 @@ groups:
               )
             )
           )
-          unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_up
+          # Another exporter monitors the cluster, and not just one of the same name.
+          unless on («cluster:», job, instance«keep:, LABEL») (
+            (last_over_time(etcd_monitor:exporter_cluster[5m]) or etcd_monitor:exporter_lost or etcd_monitor:exporter_missed)
+            and on («cluster:»«keep:, LABEL») etcd_monitor_cluster_up
+            unless on («cluster:», job, instance«keep:, LABEL») (etcd_monitor:exporter_without_peer unless on («cluster:», job, instance«keep:, LABEL») etcd_monitor_cluster_up)
+          )
       - record: etcd_monitor:quorum_seen
         expr: |-
           group by («cluster:»«keep:, LABEL») (max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1)
@@ -2230,6 +2330,7 @@ groups:
             )
           )
           unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_has_quorum == 1
+          or group by («cluster:»«keep:, LABEL») (etcd_monitor:namesake_unseen or etcd_monitor:namesake_has_quorum == 0)
       - record: etcd_monitor:member_unseen
         expr: |-
           group by («cluster:», member«keep:, LABEL») (
@@ -2266,6 +2367,7 @@ groups:
         expr: |-
           group by (job, instance«keep:, LABEL») (etcd_monitor:exporter_lost and on (job, instance) up == 0)
           unless on (job, instance) (etcd_monitor:exporter_cluster unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_up)
+          unless on (job, instance) etcd_monitor:exporter_missed
           # A /probe target gives way to its exporter.
           unless on (job, instance) (etcd_monitor:probe_target and on («cluster:»«keep:, LABEL») (etcd_monitor:exporter_lost unless etcd_monitor:probe_target))
       - alert: EtcdMonitorDown
@@ -2328,7 +2430,7 @@ groups:
         annotations:
           summary: 'All clusters monitored by etcd-monitor {{ $labels.instance }} appear as etcd cluster {{ $labels.«cluster:» }}.'
           description: >-
-            Prometheus is overwriting the `cluster` label on metrics from etcd-monitor at {{ $labels.instance }} with a target label. If the exporter monitors several clusters, a healthy one hides the failure of another.
+            Prometheus is overwriting the `cluster` label on metrics from etcd-monitor at {{ $labels.instance }} with a target label. If the exporter monitors several clusters, alerts and dashboards cannot tell them apart.
           resolved: 'All clusters monitored by etcd-monitor {{ $labels.instance }} appeared as etcd cluster {{ $labels.«cluster:» }}.'
           command: etcd-monitor check prometheus http://localhost:9090
           run_on: the Prometheus host
@@ -2391,12 +2493,13 @@ groups:
             and on («cluster:»«keep:, LABEL») etcd_monitor:quorum_seen
             unless on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor_cluster_has_quorum[4m])
           )
+          or group by («cluster:»«keep:, LABEL») (min_over_time(etcd_monitor:namesake_quorum_unknown[3m]) == 1 and etcd_monitor:namesake_quorum_unknown offset 3m)
           or (
             # holds
             group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"})
             and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen
             # clears
-            unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_has_quorum
+            unless on («cluster:»«keep:, LABEL») (etcd_monitor_cluster_has_quorum unless on («cluster:»«keep:, LABEL») etcd_monitor:namesake_unseen)
           )
         for: 3m
         keep_firing_for: 3m

@@ -37,6 +37,7 @@ groups:
           unless on («cluster:», job, via«keep:, LABEL») (etcd_server:has_leader or last_over_time(etcd_server:has_leader[2m]))
           # An exporter shows that the cluster was removed on purpose.
           unless on («cluster:»«keep:, LABEL») etcd_monitor:cluster_removed
+          or on («cluster:», job, via«keep:, LABEL») etcd_server:namesake_unreachable
       - record: etcd_server:has_quorum
         expr: |-
           max by («cluster:», job, via«keep:, LABEL») (
@@ -57,7 +58,7 @@ groups:
           # starts
           max by («cluster:», via«keep:, LABEL») (label_replace(label_join(
             # No member has a leader, and this is not just one scrape during an election.
-            (etcd_server:has_quorum == 0 unless on («cluster:», job, via«keep:, LABEL») etcd_server:quorum_unsettled)
+            ((etcd_server:has_quorum == 0 or 0 * etcd_server:namesake_leaderless) unless on («cluster:», job, via«keep:, LABEL») etcd_server:quorum_unsettled)
             or (
               # Short outages keep recurring.
               min_over_time(etcd_server:has_quorum[2m]) == 0
@@ -112,7 +113,7 @@ groups:
           unless on («cluster:», via«keep:, LABEL») label_replace(label_join(
             (
               # A voting member can be scraped.
-              etcd_server:has_leader
+              etcd_server:has_leader unless on («cluster:», job, via«keep:, LABEL») etcd_server:namesake_unreachable
               # The moments between the crashes of a crash loop do not count.
               unless on («cluster:», job, via«keep:, LABEL») (
                 min_over_time(etcd_server:reachable[3m]) == 0
@@ -259,7 +260,7 @@ groups:
         annotations:
           summary: '{{ $value | humanize }} leaders are being scraped as etcd cluster {{ $labels.«cluster:» }}.'
           description: >-
-            {{ $value | humanize }} members that are scraped as {{ $labels.«cluster:» }} are leaders. If they belong to different clusters, give each cluster its own `cluster` label. Until then, one cluster can lose its leader without an alert.
+            {{ $value | humanize }} members that are scraped as {{ $labels.«cluster:» }} are leaders. If they belong to different clusters, give each cluster its own `cluster` label. Until then, alerts cannot say which one they are about.
           resolved: 'Several leaders were being scraped as etcd cluster {{ $labels.«cluster:» }}.'
           command: etcd-monitor diagnose
           run_on: each etcd host in {{ $labels.«cluster:» }}, as root
@@ -319,6 +320,45 @@ groups:
       - record: etcd_server:reachable
         expr: |-
           group by («cluster:», job, via«keep:, LABEL») (etcd_server:has_leader) or 0 * group by («cluster:», job, via«keep:, LABEL») (last_over_time(etcd_server:has_leader[5m]))
+  - name: etcd-native-namesakes
+    rules:
+      - record: etcd_server:leaders
+        expr: |-
+          count by («cluster:», job, via«keep:, LABEL») (etcd_server:leader)
+      - record: etcd_server:name_shared
+        expr: |-
+          group by («cluster:», job, via«keep:, LABEL») (min_over_time(etcd_server:leaders[5m]) > 1)
+      - record: etcd_server:namesake_peer
+        expr: |-
+          group by («cluster:», job, via, instance, server_id«keep:, LABEL») (label_replace(label_replace(label_join(
+            etcd_network_peer_round_trip_time_seconds_count«selector:{SELECTOR}» or etcd_network_peer_round_trip_time_seconds«selector:{SELECTOR}»
+          , "was", "", "job"), "job", "", "«cluster:»", ".+"), "server_id", "$1", "To", "(.*)")) and on («cluster:», job, via«keep:, LABEL») last_over_time(etcd_server:name_shared[1d])
+      - record: etcd_server:peers_have_leader
+        expr: |-
+          max by («cluster:», job, via, instance«keep:, LABEL») (
+            last_over_time(etcd_server:namesake_peer[1d]) * on («cluster:», job, via, server_id«keep:, LABEL») group_left ()
+            max by («cluster:», job, via, server_id«keep:, LABEL») (label_replace(label_join(
+              last_over_time(etcd_server_id«selector:{SELECTOR}»[1m]) * on («cluster:», job, instance«keep:, LABEL») group_left ()
+              max by («cluster:», job, instance«keep:, LABEL») (last_over_time(etcd_server_has_leader«selector:{SELECTOR}»[1m]))
+            , "was", "", "job"), "job", "", "«cluster:»", ".+"))
+          )
+      - record: etcd_server:namesake_leaderless
+        expr: |-
+          group by («cluster:», job, via«keep:, LABEL») (
+            (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m])) == 0
+            and on («cluster:», job, via, instance«keep:, LABEL») last_over_time(etcd_server:namesake_peer[1d])
+            unless on («cluster:», job, via, instance«keep:, LABEL») etcd_server:peers_have_leader == 1
+          )
+      - record: etcd_server:namesake_unreachable
+        expr: |-
+          group by («cluster:», job, via«keep:, LABEL») (
+            label_replace(label_join(
+              etcd_server:target and on («cluster:», job, instance«keep:, LABEL») max by («cluster:», job, instance«keep:, LABEL») (max_over_time(up«selector:{SELECTOR}»[1m]) or up«selector:{SELECTOR}») == 0
+            , "was", "", "job"), "job", "", "«cluster:»", ".+")
+            and on («cluster:», job, via«keep:, LABEL») last_over_time(etcd_server:name_shared[1d])
+            and on («cluster:», job, via, instance«keep:, LABEL») last_over_time(etcd_server:has_leader[1d])
+            unless on («cluster:», job, via, instance«keep:, LABEL») etcd_server:peers_have_leader
+          )
   - name: etcd-native-removals
     rules:
       - record: etcd_server:target_removed
@@ -756,11 +796,21 @@ groups:
       - record: etcd_server:grpc_errors:fast_burn
         expr: |-
           etcd_server:grpc_errors:ratio5m > 0.0144 and on («cluster:», job, via«keep:, LABEL») sum_over_time(etcd_server:grpc_errors:rate5m[1h]) / on («cluster:», job, via«keep:, LABEL») sum_over_time(etcd_server:grpc_requests:rate5m[1h]) > 0.0144
+      - record: etcd_server:requests_unseen
+        expr: |-
+          group by («cluster:», job, via«keep:, LABEL») (label_replace(label_join(
+            last_over_time(etcd_server_id«selector:{SELECTOR}»[1h])
+            unless on («cluster:», job, server_id«keep:, LABEL») etcd_server_id«selector:{SELECTOR}»
+            and on («cluster:», job, server_id«keep:, LABEL») label_replace(etcd_network_active_peers«selector:{SELECTOR}» == 1, "server_id", "$1", "Remote", "(.*)")
+          , "was", "", "job"), "job", "", "«cluster:»", ".+"))
       - record: etcd_server:grpc_errors:ongoing
         expr: |-
           sum by («cluster:», job, via«keep:, LABEL») (label_replace(label_join(
             rate(grpc_server_handled_total{«selector:SELECTOR,»grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss"}[2m])
-          , "was", "", "job"), "job", "", "«cluster:»", ".+")) > bool on («cluster:», job, via«keep:, LABEL») 0.0072 * etcd_server:grpc_requests:rate5m
+          , "was", "", "job"), "job", "", "«cluster:»", ".+")) > bool on («cluster:», job, via«keep:, LABEL») 0.0072 * etcd_server:grpc_requests:rate5m unless on («cluster:», job, via«keep:, LABEL») label_replace(label_join(
+            rate(grpc_server_handled_total{«selector:SELECTOR,»grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss"}[5m]) > 0
+            unless on («cluster:», job, instance«keep:, LABEL») grpc_server_handled_total{«selector:SELECTOR,»grpc_type="unary", grpc_code="OK"}
+          , "was", "", "job"), "job", "", "«cluster:»", ".+")
       - alert: EtcdServerGRPCErrorBudgetBurn
         expr: |-
           # starts
@@ -792,9 +842,11 @@ groups:
             # holds
             0 * group by («cluster:», via«keep:, LABEL») (ALERTS{alertname="EtcdServerGRPCErrorBudgetBurn",alertstate="firing"})
             and on («cluster:», via«keep:, LABEL») label_replace(label_join(
-              last_over_time(etcd_server:cluster_unseen[5m])
-              # clears
-              unless etcd_server:grpc_errors:ratio5m <= 0.0144
+              etcd_server:requests_unseen or (
+                last_over_time(etcd_server:cluster_unseen[5m])
+                # clears
+                unless etcd_server:grpc_errors:ratio5m <= 0.0144
+              )
             , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
           )
         for: 2m

@@ -57,7 +57,7 @@ nameOverride does not change the name if fullnameOverride is set, or if the rele
 {{- range $config.clusters | default (compact (list $config.etcd)) }}
 {{- $cluster := .name | default "default" }}
 {{- with include "etcd-monitor.rival" (list $ (print "cluster " $cluster)) }}
-{{- fail (printf "\n\n%s and %s both call their cluster %q, so an outage of just one of them would not be reported: give each alias its own clusterName.\n" . $.Chart.Name $cluster) }}
+{{- fail (printf "\n\n%s and %s both call their cluster %q, so their alerts could not be told apart: give each alias its own clusterName.\n" . $.Chart.Name $cluster) }}
 {{- end }}
 {{- end }}
 
