@@ -256,6 +256,8 @@ prometheus:
   cluster_label: cluster
   # Labels to keep on every alert, so that you can route and silence by them.
   #keep_labels: [team, namespace]
+  # Exporters of one group mean the same cluster by "default". The chart sets this.
+  #exporter_group: shop
   # "false" omits the alerts with severity none, so that Alertmanager needs no change.
   # "watchdog" does the same but keeps the dead man's switch alert for you to route.
   helper_alerts: true
