@@ -3,6 +3,7 @@ package dashboards
 import (
 	"bytes"
 	"encoding/json"
+	"strings"
 	"testing"
 
 	"go.yaml.in/yaml/v4"
@@ -22,7 +23,7 @@ func TestProvisioningFilesMatchScrapeConfig(t *testing.T) {
 			} `yaml:"jsonData"`
 		}
 	}
-	strict(t, "../deploy/grafana/provisioning/datasources/prometheus.yml", &sources)
+	strict(t, "../deploy/grafana/provisioning/datasources/etcd-monitor.yml", &sources)
 	var scrape struct {
 		Global struct {
 			Interval string `yaml:"scrape_interval"`
@@ -37,6 +38,9 @@ func TestProvisioningFilesMatchScrapeConfig(t *testing.T) {
 	for _, source := range sources.Datasources {
 		if source.IsDefault {
 			t.Errorf("%s is the default, so a Grafana that provisions another default does not start", source.Name)
+		}
+		if !strings.Contains(source.Name, "etcd-monitor") {
+			t.Errorf("a site may have a data source called %s, which Grafana would overwrite", source.Name)
 		}
 	}
 	var providers struct {

@@ -3,7 +3,9 @@
 apiVersion: 1
 
 datasources:
-  - name: Prometheus
+  # Grafana overwrites a data source of the same name. This one sorts after
+  # "Prometheus", so dashboards that open on the first by name are unaffected.
+  - name: Prometheus (etcd-monitor)
     type: prometheus
     access: proxy
     url: http://prometheus:9090
