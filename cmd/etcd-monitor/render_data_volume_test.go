@@ -21,12 +21,15 @@ clusters:
   - {name: west, endpoints: ["127.0.0.1:2"]}
 prometheus: {custom_rules: {EtcdDataVolumeNoRoomToDefragment: {enabled: false}}}
 `)
-	want := []string{`node_filesystem_avail_bytes{instance=~"east-.*"}`, `"cluster", "east"`, "alert: EtcdDataVolumeFillingUp"}
+	want := []string{
+		`node_filesystem_avail_bytes{instance=~"east-.*"}`, `node_filesystem_files{instance=~"east-.*"}`,
+		`"cluster", "east"`, "alert: EtcdDataVolumeFillingUp",
+	}
 	unwanted := []string{`"west"`, `job="node"`, "alert: EtcdDataVolumeNoRoomToDefragment"}
 	contains(t, site.read(t, "prometheus/etcd-monitor.rules.yml"), want, unwanted)
 
 	for _, filter := range []string{"series.txt", "remote-write.yml", "federate.yml"} {
-		contains(t, site.read(t, "prometheus/"+filter), []string{"node_filesystem_avail_bytes", "node_filesystem_readonly"}, nil)
+		contains(t, site.read(t, "prometheus/"+filter), []string{"node_filesystem_avail_bytes", "node_filesystem_readonly", "node_filesystem_files_free"}, nil)
 	}
 
 	for _, command := range []string{"rules", "prometheusrule"} {

@@ -25,7 +25,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: default, instance: db1, mountpoint: /data, severity: warning, origin: exporter, kind: data_volume_filling_up, type: disk_usage}
             exp_annotations:
-              summary: The volume /data on db1 in etcd cluster default will be full within hours.
+              summary: The volume /data on db1 in etcd cluster default will run out of space or inodes within hours.
               description: >-
                 At the current rate, /data on db1 will be full in about 1h 15m. That host's member of default will then exit.
               resolved: The volume /data on db1 in etcd cluster default was filling up.
@@ -50,10 +50,10 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: default, instance: db1, mountpoint: /data, severity: critical, origin: exporter, kind: data_volume_filling_up, type: disk_usage}
             exp_annotations:
-              summary: The volume /data on db1 in etcd cluster default is running out of space.
+              summary: The volume /data on db1 in etcd cluster default is running out of space or inodes.
               description: >-
                 /data on db1 has 1.863GiB left, and at the current rate will be full in about 1m. That host's member of default exits when the volume is full. Do not defragment, and do not delete WAL files.
-              resolved: The volume /data on db1 in etcd cluster default was running out of space.
+              resolved: The volume /data on db1 in etcd cluster default was running out of space or inodes.
               command: df -h '/data' && df -i '/data'
               run_on: the host of db1 in default, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDataVolumeFillingUp.md
@@ -75,10 +75,10 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: default, instance: db1, mountpoint: /data, severity: critical, origin: exporter, kind: data_volume_filling_up, type: disk_usage}
             exp_annotations:
-              summary: The volume /data on db1 in etcd cluster default is running out of space.
+              summary: The volume /data on db1 in etcd cluster default is running out of space or inodes.
               description: >-
                 /data on db1 has 12.11GiB left, and at the current rate will be full in about 13m. That host's member of default exits when the volume is full. Do not defragment, and do not delete WAL files.
-              resolved: The volume /data on db1 in etcd cluster default was running out of space.
+              resolved: The volume /data on db1 in etcd cluster default was running out of space or inodes.
               command: df -h '/data' && df -i '/data'
               run_on: the host of db1 in default, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDataVolumeFillingUp.md
@@ -99,10 +99,10 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: default, instance: db1, mountpoint: /data, severity: critical, origin: exporter, kind: data_volume_filling_up, type: disk_usage}
             exp_annotations:
-              summary: The volume /data on db1 in etcd cluster default is running out of space.
+              summary: The volume /data on db1 in etcd cluster default is running out of space or inodes.
               description: >-
                 /data on db1 has 1.397GiB left, and at the current rate will be full in about 9m. That host's member of default exits when the volume is full. Do not defragment, and do not delete WAL files.
-              resolved: The volume /data on db1 in etcd cluster default was running out of space.
+              resolved: The volume /data on db1 in etcd cluster default was running out of space or inodes.
               command: df -h '/data' && df -i '/data'
               run_on: the host of db1 in default, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDataVolumeFillingUp.md
@@ -156,10 +156,10 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: default, instance: db1, mountpoint: /data, severity: critical, origin: exporter, kind: data_volume_filling_up, type: disk_usage}
             exp_annotations:
-              summary: The volume /data on db1 in etcd cluster default is running out of space.
+              summary: The volume /data on db1 in etcd cluster default is running out of space or inodes.
               description: >-
                 /data on db1 has 121.1MiB left. That host's member of default exits when the volume is full. Do not defragment, and do not delete WAL files.
-              resolved: The volume /data on db1 in etcd cluster default was running out of space.
+              resolved: The volume /data on db1 in etcd cluster default was running out of space or inodes.
               command: df -h '/data' && df -i '/data'
               run_on: the host of db1 in default, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDataVolumeFillingUp.md
@@ -182,10 +182,10 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: default, instance: db1, mountpoint: /data, severity: critical, origin: exporter, kind: data_volume_filling_up, type: disk_usage}
             exp_annotations:
-              summary: The volume /data on db1 in etcd cluster default is running out of space.
+              summary: The volume /data on db1 in etcd cluster default is running out of space or inodes.
               description: >-
                 /data on db1 in default cannot be measured right now. The alert keeps firing until recovery is confirmed, for up to a day. Do not defragment, and do not delete WAL files.
-              resolved: The volume /data on db1 in etcd cluster default was running out of space.
+              resolved: The volume /data on db1 in etcd cluster default was running out of space or inodes.
               command: df -h '/data' && df -i '/data'
               run_on: the host of db1 in default, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDataVolumeFillingUp.md

@@ -19,19 +19,18 @@ import (
 // part of the Exporter rules, and have their origin. Sites that do not load those can render them separately.
 const DataVolume = "data-volume"
 
-// These rules in data-volume.yml depend on the configured volumes.
-const (
-	availableRecord = "etcd_monitor:volume_avail_bytes"
-	noRoomAlert     = "EtcdDataVolumeNoRoomToDefragment"
-)
+// volumeRecords are the rules in data-volume.yml that have a term for each cluster.
+var volumeRecords = []string{"etcd_monitor:volume_avail_bytes", "etcd_monitor:volume_inodes_free_ratio"}
 
-// The expression of availableRecord is written for this selector and this cluster.
+const noRoomAlert = "EtcdDataVolumeNoRoomToDefragment"
+
+// The expressions of volumeRecords are written for this selector and this cluster.
 const (
 	exampleMatchers = `job="node"`
 	exampleCluster  = `"default"`
 )
 
-// volumeSeparator joins the clusters in the expression of availableRecord. No other line there may start with "or".
+// volumeSeparator joins the clusters in the expressions of volumeRecords. No other line there may start with "or".
 const volumeSeparator = "\nor "
 
 // WithDataVolumes returns o with the clusters' data volumes.
@@ -59,12 +58,15 @@ func applyVolumes(text []byte, files fs.FS, o Options) ([]byte, error) {
 		return nil, err
 	}
 
-	terms := lists.Map(o.volumes, func(volume config.DataVolume) string { return availableSpace(forms[availableRecord], volume, o.Site) })
-
 	// node_exporter's targets need not agree with etcd's on a kept label, so volumes and databases are
 	// joined by the cluster's name alone.
 	byName := promql.Site{ClusterLabel: o.Site.ClusterLabel}
-	expressions := map[string]string{availableRecord: strings.Join(terms, volumeSeparator), noRoomAlert: byName.Fill(forms[noRoomAlert])}
+	expressions := map[string]string{noRoomAlert: byName.Fill(forms[noRoomAlert])}
+
+	for _, record := range volumeRecords {
+		terms := lists.Map(o.volumes, func(volume config.DataVolume) string { return volumeTerm(forms[record], volume, o.Site) })
+		expressions[record] = strings.Join(terms, volumeSeparator)
+	}
 
 	return editRules(text, func(rule *yaml.Node) bool {
 		if expr, ok := expressions[nameOf(rule)]; ok {
@@ -94,9 +96,9 @@ func nameOf(rule *yaml.Node) string {
 	return yamlnode.Text(rule, "record") + yamlnode.Text(rule, "alert")
 }
 
-// availableSpace fills in the form of availableRecord for one cluster. A kept label comes from the cluster's
+// volumeTerm fills in the form of one of volumeRecords for a cluster. A kept label comes from the cluster's
 // configuration, or else from node_exporter's series.
-func availableSpace(form string, volume config.DataVolume, site promql.Site) string {
+func volumeTerm(form string, volume config.DataVolume, site promql.Site) string {
 	// Two series that differed only in a label would collide when it is overwritten.
 	ofTargets := site
 	ofTargets.Keep = slices.DeleteFunc(slices.Clone(site.Keep), func(name string) bool { return volume.Labels[name] != "" })

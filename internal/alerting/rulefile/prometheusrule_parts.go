@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v4"
@@ -70,17 +71,29 @@ func halve(groups []ruleGroup) [][]ruleGroup {
 	}
 
 	first, second, rules := groups[0], groups[0], groups[0].Rules
-	terms := strings.Split(fmt.Sprint(rules[0]["expr"]), volumeSeparator)
-	switch {
-	case rules[0]["record"] == availableRecord && len(terms) > 1:
-		moved := maps.Clone(rules[0])
-		rules[0]["expr"] = strings.Join(terms[:len(terms)/2], volumeSeparator)
-		moved["expr"] = strings.Join(terms[len(terms)/2:], volumeSeparator)
-		second.Rules = []map[string]any{moved}
+	switch moved := takeHalfOfVolumes(rules); {
+	case len(moved) > 0:
+		second.Rules = moved
 	case len(rules) > 1:
 		first.Rules, second.Rules = rules[:len(rules)/2], rules[len(rules)/2:]
 	default:
 		return nil
 	}
 	return [][]ruleGroup{{first}, {second}}
+}
+
+// takeHalfOfVolumes removes the later half of the clusters from each of volumeRecords, and returns rules for them.
+func takeHalfOfVolumes(rules []map[string]any) (moved []map[string]any) {
+	for _, rule := range rules {
+		terms := strings.Split(fmt.Sprint(rule["expr"]), volumeSeparator)
+		if !slices.Contains(volumeRecords, fmt.Sprint(rule["record"])) || len(terms) < 2 {
+			continue
+		}
+
+		rest := maps.Clone(rule)
+		rule["expr"] = strings.Join(terms[:len(terms)/2], volumeSeparator)
+		rest["expr"] = strings.Join(terms[len(terms)/2:], volumeSeparator)
+		moved = append(moved, rest)
+	}
+	return moved
 }
