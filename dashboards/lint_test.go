@@ -208,7 +208,7 @@ var panelRules = []rule{
 }
 
 var (
-	kept  = regexp.MustCompile(` by \(([^)]*)\)`)
+	kept  = regexp.MustCompile(` (?:by \(|group_left \(|')([\w, ]*)[)']`)
 	named = regexp.MustCompile(`\{\{(\w+)\}\}`)
 )
 

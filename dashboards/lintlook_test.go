@@ -2,6 +2,7 @@ package dashboards
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/grafanatest"
 )
@@ -33,6 +34,31 @@ var lookRules = []rule{
 		broken: func(d *grafanatest.Dashboard) {
 			first(d, "state-timeline").FieldConfig.Defaults.Custom["spanNulls"] = true
 		},
+	},
+	{
+		// See pointsFilter in preparePlotConfigBuilder. The last value before a member died may be such a point.
+		name: "a graph draws a value between two gaps, and does not connect its gaps",
+		check: eachPanel(func(_ known, p grafanatest.Panel) string {
+			custom := p.FieldConfig.Defaults.Custom
+			if p.Type == "timeseries" && (custom["showPoints"] != "auto" || custom["spanNulls"] != nil) {
+				return "showPoints or spanNulls"
+			}
+			return ""
+		}),
+		broken: func(d *grafanatest.Dashboard) {
+			first(d, "timeseries").FieldConfig.Defaults.Custom["showPoints"] = "never"
+		},
+	},
+	{
+		// See getTextValues in BigValueLayout of @grafana/ui.
+		name: "a tile shows a name that can say unknown, even if it is the only tile",
+		check: eachPanel(func(_ known, p grafanatest.Panel) string {
+			if p.Type == "stat" && strings.Contains(p.Targets[0].LegendFormat, "{{incomplete}}") && p.Options.TextMode != "value_and_name" {
+				return "text mode " + p.Options.TextMode
+			}
+			return ""
+		}),
+		broken: func(d *grafanatest.Dashboard) { first(d, "stat").Targets[0].LegendFormat = "{{incomplete}}" },
 	},
 	{
 		// See getTextValues in BigValueLayout of @grafana/ui.

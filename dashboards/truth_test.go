@@ -29,6 +29,8 @@ func missingIsPlain(t *testing.T, s scene) {
 			t.Errorf("%s has data, and shows %q for %s", where, c.Text, c.Name)
 		case p.Type == "stat" && c.Text == "":
 			t.Errorf("%s has a blank tile", where)
+		case p.Type == "bargauge" && !p.Empty && c.Name == "":
+			t.Errorf("%s has a bar without a name", where)
 		}
 	})
 }
@@ -108,7 +110,7 @@ func clusterIsUnknown(t *testing.T, s scene) {
 func noClusterIsMissing(t *testing.T, s scene) {
 	t.Helper()
 	s.shows(t, "fleet/Clusters", "clusters: 7 ")
-	s.shows(t, "fleet/Clusters/table", "Cluster: lab | Reachable: unknown [gray] | Quorum: unknown [gray]")
+	s.shows(t, "fleet/Clusters/table", "Cluster: lab | Data:  | Reachable: unknown [gray] | Quorum: unknown [gray]")
 	s.shows(t, "fleet/Unreachable", "unknown [gray]")
 	s.shows(t, "fleet/Backups", "Backup: NONE [orange]", "Restore test: NONE [orange]", "Restore test: latest backup [green]")
 }
@@ -219,10 +221,14 @@ func TestFaultsOlderThanTimeRangeAreStillShown(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
 	r := readRecording(t).with(func(s *recordedSeries) bool {
+		if s.Labels["__name__"] == "etcd_monitor_cluster_up" && s.Labels["cluster"] == memberDown {
+			s.Values = held("0")
+		}
 		return s.Labels["le"] == "" && !strings.HasSuffix(s.Values, gap)
 	}).replay(t)
 
-	s := r.see(t, only(bundled(t), "fleet", "native"), ofClusters(memberDown, exporterDead))
+	s := r.see(t, only(bundled(t), "fleet", "cluster", "native"), ofClusters(memberDown, exporterDead))
 	s.shows(t, "native/Targets down", "1 [orange]")
 	s.shows(t, "fleet/Clusters/table", "Cluster: lab | Reachable: unknown [gray]")
+	s.shows(t, "cluster/Failed probes", "refused: 0.9")
 }

@@ -22,20 +22,20 @@ func nativeAlarms() string {
 
 	// A rising put count proves that no NOSPACE or CORRUPT alarm is active, because etcd rejects every put
 	// during those alarms.
-	writable := instanceScope.selector(putCountMetric) + " > " + instanceScope.selector(putCountMetric) + " offset 2m"
+	writable := instanceScope.selector(putCountMetric) + " > " + jobOnly.selector(putCountMetric) + " offset 2m"
 	none := aggregate("group", perCluster, defaultClusterToJob(counts+" or "+writable)+" or "+exported)
-	unknown := aggregate("group", perCluster, defaultClusterToJob(lastKnownMemberIDs())) + " * NaN"
+	unknown := clustersOf(lastKnownMemberIDs()) + " * NaN"
 
 	// Aggregate the raised alarms first. Otherwise VictoriaMetrics would fill in a 0 for each alarm that was
 	// filtered out.
-	return "(" + firstPerCluster(aggregate("group", by, raised), "0 * "+none, unknown) + ")\nand on (cluster) " + selectedClusters()
+	return "(" + firstPerCluster(aggregate("group", by, raised), "0 * "+none, unknown) + ")\nand on (cluster) " + knownNativeClusters()
 }
 
 // putsAtAlarm returns a query for the value of the put counter when an alarm was last raised. If the
 // recording rules are not loaded, the query searches the last day.
 func putsAtAlarm() string {
 	counts := instanceScope.selector(alarmCountMetric)
-	atRise := aggregate("max", perInstance, instanceScope.selector(putCountMetric)+" and"+sameTarget+"("+counts+" unless "+counts+" <= "+counts+" offset 1m)")
+	atRise := aggregate("max", perInstance, instanceScope.selector(putCountMetric)+" and"+sameTarget+"("+counts+" unless "+counts+" <= "+jobOnly.selector(alarmCountMetric)+" offset 1m)")
 
 	return jobOnly.gauge(perInstance, "etcd_server:puts_at_alarm") +
 		"\nor " + atRise +
@@ -48,7 +48,7 @@ func putsAtAlarm() string {
 // lowers the count.
 func alarmCountDropped() string {
 	counts := instanceScope.selector(alarmCountMetric)
-	restarted := func(metric string) string { return "resets(" + instanceScope.selector(metric) + "[1d]) > 0" }
+	restarted := func(metric string) string { return "resets(" + jobOnly.selector(metric) + "[1d]) > 0" }
 
 	return counts + " < max_over_time(" + counts + "[1d])\nunless" + sameTarget +
 		"(" + jobOnly.selector("etcd_server:alarms") + " or " + restarted(putCountMetric) + " or " + restarted("process_cpu_seconds_total") + ")"

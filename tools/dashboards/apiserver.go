@@ -18,6 +18,8 @@ const (
 	perStorage      = "cluster, storage"
 	perResource     = "cluster, resource"
 	notRecordedHint = "not reported, or the rules are not loaded"
+
+	jobAsClusterScope scope = `cluster="",job=~"$cluster"`
 )
 
 // recordedValue returns a query for a series recorded by the API server rules. If the series has no cluster label,
@@ -25,8 +27,7 @@ const (
 func recordedValue(by, metric string) string { return recordedValueAt(by, metric, "") }
 
 func recordedValueAt(by, metric, offset string) string {
-	const jobs scope = `cluster="",job=~"$cluster"`
-	return aggregate("max", by, clusterScope.selector(metric)+offset+" or "+jobAsCluster(jobs.selector(metric)+offset))
+	return aggregate("max", by, clusterScope.selector(metric)+offset+" or "+jobAsCluster(jobAsClusterScope.selector(metric)+offset))
 }
 
 // lastHourChange returns a query for the change in a recorded gauge over the last hour.
@@ -38,13 +39,15 @@ func apiServerDatabase() []*panel {
 	const storage = "{{cluster}} {{storage}}"
 	size, quota := recordedValue(perStorage, "etcd_apiserver:db_size_bytes"), recordedValue(perCluster, "etcd_apiserver:quota_bytes")
 	alerts := clusterScope.gauge("severity, alertname, cluster, resource", "ALERTS", `origin="apiserver"`, `alertstate="firing"`)
+	const scraped = "etcd_apiserver:scraped"
+	known := aggregate("group", perCluster, clusterScope.lastSeen(scraped)+" or "+jobAsCluster(jobAsClusterScope.lastSeen(scraped)))
 
 	return []*panel{
 		stat("Quota used", "The size of the database file as a fraction of the quota that is set in the rules. The API server does not report the real quota.",
-			instantQuery(storage, size+"\n/ on (cluster) group_left\n"+quota+"\nor on (cluster)\n"+recordedValue(perCluster, "etcd_apiserver:scraped")+" * NaN")).
+			instantQuery(storage, size+"\n/ on (cluster) group_left\n"+quota+"\nor on (cluster)\n"+known+" * NaN")).
 			unit("percentunit").colors("green", 0.8, "orange", 0.95, "red").linkRunbooks("EtcdAPIServerDatabaseNearQuota").size(8, 7),
 		firingAlertsTable("Firing alerts from the API server rules.", column{title: "Resource", label: "resource"},
-			orNoneReported(alerts, recordedValue(perCluster, "etcd_apiserver:scraped"))).size(16, 7),
+			orNoneReported(alerts, recordedValue(perCluster, scraped))).size(16, 7),
 		graph("Database size", "The size of the file, free pages included. It shrinks only when the provider defragments it.",
 			rangeQuery(storage, size), rangeQuery("{{cluster}} quota", quota)).
 			unit("bytes").override("byFrameRefID", "B", dashed, unfilled).noDataHint(notRecordedHint).linkRunbooks("EtcdAPIServerDatabaseNearQuota").size(12, 8),

@@ -37,12 +37,16 @@ func membershipTiles() []*panel {
 	quorumCheck := firstPerCluster(withLabel("reason", conclusive, c.gauge(perCluster, "etcd_monitor_cluster_has_quorum")),
 		c.gauge("cluster, reason", "etcd_monitor_cluster_quorum_unknown"), withLabel("reason", "unknown", knownClusters()))
 
+	total := func(metric string) string {
+		return "sum(" + c.gauge(perCluster, metric) + ")\nunless on () " + unobservedClusters()
+	}
+
 	return []*panel{
 		stat("Last leader change", "When etcd-monitor first saw the current leader.", instantQuery("{{cluster}}", since)).
 			unit("dateTimeFromNow").colors("blue").valueMappings(mapValues(0, "none seen", "blue", -1, noLeader, "red")).size(6, 4).id(4),
 		stat("Voting members", "A voting member is healthy if it serves linearizable reads. Learners are not counted.",
-			instantQuery("healthy", "sum("+c.gauge(perCluster, "etcd_monitor_cluster_voters_confirmed")+")"),
-			instantQuery("total", "sum("+c.gauge(perCluster, "etcd_monitor_cluster_voters")+")")).showSeriesNames().colors("blue").size(6, 4).id(6),
+			instantQuery("healthy", total("etcd_monitor_cluster_voters_confirmed")),
+			instantQuery("total", total("etcd_monitor_cluster_voters"))).showSeriesNames().colors("blue").size(6, 4).id(6),
 		stat("etcd alarms", "Active NOSPACE and CORRUPT alarms. Either one makes etcd reject writes.", instantQuery("{{cluster}}", orNaNPerCluster(c.alarms(perCluster)))).
 			colors("green", 1, "red").linkRunbooks("EtcdAlarmActive").size(6, 4).id(7),
 		labelTile("Quorum check", "If the quorum state is unknown, this tile shows the reason. docs/metrics.md explains each reason.", "reason", quorumCheck).
@@ -96,12 +100,12 @@ func unreachableTable() *panel {
 // probeLatency returns a graph of latency percentiles for the probe op, showing the slowest member of each
 // group. The legend argument must refer to the labels in by.
 func probeLatency(title, description, legend, by, op string) *panel {
-	percentile := func(name, quantile string) target {
-		return rangeQuery(legend+" "+name, aggregate("max", by, memberScope.probeQuantile(quantile, op, rateInterval)))
+	slowest := func(quantile string) string {
+		return aggregate("max", by, memberScope.probeQuantile(quantile, op, rateInterval))
 	}
 	return graph(title, description+" Dashed line: the alert threshold for p99.",
-		percentile("p50", "0.5"), percentile("p95", "0.95"), percentile("p99", "0.99")).
-		unit("s").logarithmic().thresholdLines(thresholdQuery("max_latency_seconds")).linkRunbooks("EtcdProbeLatencyHigh")
+		rangeQuery(legend+" {{line}}", percentileLines(slowest))).
+		unit("s").logarithmic().thresholdLinesWhile(slowest("0.5"), thresholdQuery("max_latency_seconds")).linkRunbooks("EtcdProbeLatencyHigh")
 }
 
 const (
@@ -119,14 +123,16 @@ func latencyPanels() []*panel {
 	native := "sum(" + probed(perMember, "etcd_monitor_probe_duration_seconds") + ")\nunless on ()\n" + heat
 	failed := aggregate("sum", "cluster, op, reason", m.rate("cluster, member, op, reason", "etcd_monitor_probe_errors_total"))
 	return []*panel{
-		probeLatency("Linearizable read latency (slowest member)", aboutLinearizable, "{{cluster}}", perCluster, "read_linearizable").id(15),
-		probeLatency("Serializable read latency (slowest member)", aboutSerializable, "{{cluster}}", perCluster, "read_serializable").id(16),
+		probeLatency("Linearizable read latency (slowest member)", aboutLinearizable, "{{cluster}}", perCluster, "read_linearizable").
+			combinesMembers(m, statusMetric).id(15),
+		probeLatency("Serializable read latency (slowest member)", aboutSerializable, "{{cluster}}", perCluster, "read_serializable").
+			combinesMembers(m, statusMetric).id(16),
 		probeLatency("Write latency (slowest member)", "Latency of probes that write one small key, including two disk syncs and a round trip.",
-			"{{cluster}}", perCluster, "write").noDataHint("requires --probe.write").id(17),
+			"{{cluster}}", perCluster, "write").noDataHint("requires --probe.write").combinesMembers(m, statusMetric).id(17),
 		heatmap("Read latency distribution", "Number of answered linearizable probes by latency. Two bands indicate two groups, such as nearby members and a distant one.",
 			rangeQuery("{{le}}", heat), rangeQuery("", native)).id(18),
 		graph("Failed probes", "Failed probes per second, by reason. Timeouts are also included in the percentiles.", rangeQuery("{{cluster}} {{op}}: {{reason}}", failed)).
-			unit("reqps").noDataHint("the metric appears with the first failed probe").size(12, 8).id(20),
+			unit("reqps").combinesMembers(m, statusMetric).noDataHint("the metric appears with the first failed probe").size(12, 8).id(20),
 		clientLatency("Client read latency", `op="read"`, "3.6").id(55),
 		clientLatency("Client write latency", `op!="read"`, "3.7").linkRunbooks("EtcdWritesSlow").id(56),
 	}
@@ -149,10 +155,11 @@ func raftPanels() []*panel {
 			rangeQuery("{{cluster}} {{member}}", m.rate(perMember, "etcd_monitor_member_proposals_failed_total"))).
 			unit("cps").linkRunbooks("EtcdProposalsFailing").noDataHint(noDigestHint),
 		graph("Slow applies, reads and heartbeats", "Per second, summed over the members: applies that took over 100 ms, linearizable reads that waited for the leader, and heartbeats that a busy leader sent too late. Requires the digest collector.",
-			rangeQuery("{{cluster}} applies", aggregate("sum", perCluster, m.rate(perMember, "etcd_monitor_member_slow_applies_total"))),
-			rangeQuery("{{cluster}} reads", aggregate("sum", perCluster, m.rate(perMember, "etcd_monitor_member_slow_reads_total"))),
-			rangeQuery("{{cluster}} heartbeats", aggregate("sum", perCluster, m.rate(perMember, "etcd_monitor_member_heartbeat_send_failures_total")))).
-			unit("cps").linkRunbooks("EtcdSlowApplies").noDataHint(noDigestHint),
+			rangeQuery("{{cluster}} {{line}}", namedLines(
+				"applies", aggregate("sum", perCluster, m.rate(perMember, "etcd_monitor_member_slow_applies_total")),
+				"reads", aggregate("sum", perCluster, m.rate(perMember, "etcd_monitor_member_slow_reads_total")),
+				"heartbeats", aggregate("sum", perCluster, m.rate(perMember, "etcd_monitor_member_heartbeat_send_failures_total"))))).
+			unit("cps").combinesMembers(m, digestMetric).linkRunbooks("EtcdSlowApplies").noDataHint(noDigestHint),
 	}
 }
 
@@ -167,7 +174,8 @@ func maintenancePanels() []*panel {
 		graph("Reclaimable space", aboutReclaimable, rangeQuery("{{cluster}} {{member}}", free)).
 			unit("bytes").linkRunbooks("EtcdDatabaseFragmented").size(12, 8),
 		graph("Revisions since compaction", "Revisions since the last compaction. If the line never drops, compaction has stopped. Requires the digest collector.",
-			rangeQuery("{{cluster}}", kept)).unit("short").linkRunbooks("EtcdCompactionStalled").noDataHint(noDigestHint).size(12, 8),
+			rangeQuery("{{cluster}}", kept)).unit("short").combinesMembers(c, digestMetric).
+			linkRunbooks("EtcdCompactionStalled").noDataHint(noDigestHint).size(12, 8),
 	}
 }
 
@@ -219,10 +227,12 @@ func clientPanels() []*panel {
 	return []*panel{
 		graph("Error rate", "Percentage of the whole cluster's unary requests that failed with a server error. Requires the digest collector. Dashed line: the warning threshold. A lower rate also causes an alert if it lasts long enough to burn the error budget.",
 			rangeQuery("{{cluster}}", clusterScope.errorRatio(perCluster))).unit("percentunit").
-			thresholdLines(thresholdQuery("max_error_ratio")).linkRunbooks("EtcdGRPCErrorBudgetBurn", "EtcdGRPCErrorsSlowBurn").noDataHint(noDigestHint).size(12, 8),
+			thresholdLinesWhile(clusterScope.unaryRequests(perCluster)+" > 0", thresholdQuery("max_error_ratio")).combinesMembers(clusterScope, digestMetric).
+			linkRunbooks("EtcdGRPCErrorBudgetBurn", "EtcdGRPCErrorsSlowBurn").noDataHint(noDigestHint).size(12, 8),
 		graph("Slow watchers and pending events", "Watchers that are behind, and events that still have to be sent, summed over the members. Requires the digest collector.",
-			rangeQuery("{{cluster}} watchers", aggregate("sum", perCluster, m.gauge(perMember, "etcd_monitor_member_slow_watchers"))),
-			rangeQuery("{{cluster}} events", aggregate("sum", perCluster, m.gauge(perMember, "etcd_monitor_member_pending_events")))).
-			unit("short").linkRunbooks("EtcdSlowWatchers").noDataHint(noDigestHint).size(12, 8),
+			rangeQuery("{{cluster}} {{line}}", namedLines(
+				"watchers", aggregate("sum", perCluster, m.gauge(perMember, "etcd_monitor_member_slow_watchers")),
+				"events", aggregate("sum", perCluster, m.gauge(perMember, "etcd_monitor_member_pending_events"))))).
+			unit("short").combinesMembers(m, digestMetric).linkRunbooks("EtcdSlowWatchers").noDataHint(noDigestHint).size(12, 8),
 	}
 }

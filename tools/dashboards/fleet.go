@@ -38,21 +38,29 @@ func fleetCountPanels() []*panel {
 			instantQuery("alarms", countInFleet(c.gauge("cluster, member, alarm", "etcd_monitor_member_alarm_active"), "== 1"))).
 			colors("green", 1, "red").linkRunbooks("EtcdAlarmActive"),
 		stat("Firing alerts", "Firing warnings and critical alerts from etcd-monitor's rules.",
-			instantQuery("firing", "count("+allAlerts(problemSeverities)+")\nor\n0 * "+watchdogQuery())).colors("green", 1, "orange"),
+			instantQuery("firing", "count("+allAlerts(problemSeverities)+")\nor\n0 * "+alertsAreCurrent())).colors("green", 1, "orange"),
 	}
 }
 
 func fleetTable() *panel {
 	c := clusterScope
 	open := dashboardLink("Show this cluster", "etcd-monitor-cluster", "cluster").forTableCell()
-	key := []column{{title: "Cluster", label: "cluster", link: &open}}
+	key := []column{
+		{title: "Cluster", label: "cluster", link: &open},
+		{title: "Data", label: "incomplete", mappings: mapValues(incompleteNote, "partly unknown", grey), width: 130},
+	}
 	up := c.gauge(perCluster, "etcd_monitor_cluster_up")
 	alerts := firstPerCluster(aggregate("count", perCluster, c.alerts(problemSeverities))+" and "+knownClusters(), "0 * "+up+" and on () "+watchdogQuery())
 	ends := aggregate("min", perCluster, c.selector("etcd_monitor_certificate_not_after_timestamp_seconds")) + " - time()"
+
+	incomplete, space := c.incompleteClusters(statusMetric), aggregate("max", perCluster, c.quotaSeverity())
+	complete := "(" + aggregate("group", perCluster, c.selector("etcd_monitor_member_configured")) + " unless " + incomplete + ")"
+	reachable := withIncompleteLabel(firstPerCluster(up, "-"+knownClusters()), incomplete, knownClusters())
+
 	return table("Clusters",
-		"One row per cluster. Click its name to open its dashboard. Read p99 shows the slowest member, and Quota used the fullest. A dash means that there is no value.",
+		"One row per cluster. Click its name to open its dashboard. Read p99 shows the slowest member, and Quota used the fullest. A dash means that there is no value, and partly unknown that a member is missing from these figures.",
 		key,
-		column{title: "Reachable", query: firstPerCluster(up, "-"+knownClusters()), mappings: upMappings, width: 100},
+		column{title: "Reachable", query: reachable, mappings: upMappings, width: 100},
 		column{title: "Quorum", query: quorumQuery(), mappings: quorumMappings, width: 85},
 		column{title: "Leader", query: "topk by (cluster) (1, " + leaderQuery() + ")", label: "member"},
 		column{title: "Fault tolerance", query: faultTolerance(), mappings: toleranceMappings, steps: thresholdSteps("red", 0, "orange", 1, "green"), width: 100},
@@ -61,7 +69,7 @@ func fleetTable() *panel {
 		column{title: "Alarms", query: c.alarms(perCluster), steps: thresholdSteps("green", 1, "red"), width: 75},
 		column{title: "Read p99", query: slowestRead(alertWindow), unit: "s", width: 90},
 		column{title: "Quota used", query: aggregate("max", perCluster, c.quotaUsedRatio()), unit: "percentunit", width: 100},
-		column{title: "Space", query: aggregate("max", perCluster, c.quotaSeverity()), mappings: spaceMappings, width: 90},
+		column{title: "Space", query: space + " > 0\nor " + space + " and " + complete, mappings: spaceMappings, width: 90},
 		column{title: "Time to quota", query: timeToQuota(), mappings: timeToQuotaMappings, steps: thresholdSteps("orange", quotaForecastSeconds, "text"), unit: "dtdurations", width: 140},
 		column{title: "Leader changes (1h)", query: leaderChanges() + " and " + up, noDecimals: true, width: 120},
 		column{title: "Cert expires in", query: ends, unit: "dtdurations", width: 140},
@@ -78,16 +86,19 @@ func fleetTrendPanels() []*panel {
 			rangeQuery("{{cluster}}", "clamp_min("+c.gauge(perCluster, "etcd_monitor_cluster_failure_tolerance")+", -1)")).unit("short").
 			custom("lineInterpolation", "stepAfter").linkRunbooks("EtcdNoFaultTolerance").size(24, 8).inDetailsRow(),
 		graph("Read latency p99 (slowest member)", "Latency of linearizable read probes on the slowest member of each cluster. Dashed line: the strictest alert threshold of the selected clusters.",
-			rangeQuery("{{cluster}}", slowestRead(rateInterval))).unit("s").logarithmic().thresholdLines(thresholdQuery("max_latency_seconds")).linkRunbooks("EtcdProbeLatencyHigh").size(12, 8),
+			rangeQuery("{{cluster}}", slowestRead(rateInterval))).unit("s").logarithmic().thresholdLines(thresholdQuery("max_latency_seconds")).
+			combinesMembers(c, statusMetric).linkRunbooks("EtcdProbeLatencyHigh").size(12, 8),
 		graph("Quota used (fullest member)", "At 100%, etcd raises NOSPACE and rejects writes. Dashed lines: the alert thresholds.",
 			rangeQuery("{{cluster}}", aggregate("max", perCluster, c.quotaUsedRatio()))).unit("percentunit").
-			thresholdLines(quotaWarningThreshold(), thresholdQuery("db_quota_ratio_critical")).linkRunbooks("EtcdDatabaseNearQuota").size(12, 8),
+			thresholdLines(quotaWarningThreshold(), thresholdQuery("db_quota_ratio_critical")).
+			combinesMembers(c, statusMetric).linkRunbooks("EtcdDatabaseNearQuota").size(12, 8),
 	}
 }
 
 func exporterAlertsTable() *panel {
 	return firingAlertsTable("Firing alerts from etcd-monitor's rules.", column{title: "Member", label: "member"},
-		allAlerts(listedSeverities)+"\nor on ()\n"+withLabel("severity", "none", watchdogQuery()))
+		allAlerts(listedSeverities)+"\nor on ()\n"+withLabel("severity", "none", alertsAreCurrent())+
+			"\nor on ()\n"+withLabel("severity", "unknown", watchdogQuery()))
 }
 
 const unreportedSeverity = "unreported"
@@ -116,8 +127,14 @@ func firingAlertsTable(description string, who column, query string) *panel {
 
 // certificatesTable returns a table of certificates, sorted by expiry.
 func certificatesTable() *panel {
-	ends := aggregate("min", "cluster, endpoint, file, kind, subject", clusterScope.selector("etcd_monitor_certificate_not_after_timestamp_seconds"))
-	left := ends + " - time()"
+	const metric, each = "etcd_monitor_certificate_not_after_timestamp_seconds", "cluster, endpoint, file, kind, subject"
+	c := clusterScope
+	left := aggregate("min", each, c.selector(metric)) + " - time()"
+
+	// A certificate that disappears from a cluster in full view is no longer in use.
+	lost := aggregate("group", each, c.lastSeen(metric)) + " and on (cluster) (" + unobservedClusters() + " or " + c.incompleteClusters(statusMetric) + ")"
+	state := "(" + expirySeverity(left) + ")\nor on (cluster, endpoint, file, kind)\n-(" + lost + ")"
+
 	return table("Certificate expiry", "The certificates that endpoints presented in the last TLS handshake, and etcd-monitor's own files.",
 		[]column{
 			{title: "Cluster", label: "cluster"},
@@ -127,7 +144,7 @@ func certificatesTable() *panel {
 			{title: "Subject", label: "subject"},
 		},
 		column{title: "Expires in", query: left, unit: "dtdurations", width: 140},
-		column{title: "State", query: expirySeverity(left), mappings: expiryMappings, width: 110},
+		column{title: "State", query: state, mappings: expiryMappings, width: 110},
 	).size(12, 8).sortBy("Expires in").noDataHint("only clusters with TLS have certificates").linkRunbooks("EtcdCertificateExpiring")
 }
 

@@ -48,7 +48,7 @@ func (p *panel) logarithmic() *panel {
 
 // legendValues adds the last and the maximum value of each series to the legend.
 func (p *panel) legendValues() *panel {
-	return p.option("legend", legendOptions("table", "lastNotNull", "max"))
+	return p.option("legend", legendOptions("table", "last", "max"))
 }
 
 // showSeriesNames shows the series name next to the value, even if there is only one series. Showing only the name

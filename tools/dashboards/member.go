@@ -18,10 +18,11 @@ func memberStatusTiles() []*panel {
 	m := memberScope
 	return []*panel{
 		labelTile("Version", "The version of etcd that the member runs.", "version",
-			m.gauge("cluster, member, version", "etcd_monitor_member_info", `version!=""`)).size(4, 4),
-		stat("Started", "When the member's process started. Requires the digest collector.", instantQuery("{{cluster}} {{member}}", m.gauge(perMember, "etcd_monitor_member_start_time_seconds")+" * 1000")).
+			m.gauge("cluster, member, version", "etcd_monitor_member_info", `version!=""`)+"\nor on (cluster, member)\n"+withLabel("version", "unknown", knownMembers())).
+			valueMappings(mapValues("unknown", "unknown", grey)).size(4, 4),
+		stat("Started", "When the member's process started. Requires the digest collector.", instantQuery("{{cluster}} {{member}}", orNaNPerMember(m.gauge(perMember, "etcd_monitor_member_start_time_seconds")+" * 1000"))).
 			unit("dateTimeFromNow").colors("blue").size(4, 4),
-		stat("Response time", "How long the member took to respond to a Status request in the last scrape.", instantQuery("{{cluster}} {{member}}", m.gauge(perMember, "etcd_monitor_member_rtt_seconds"))).
+		stat("Response time", "How long the member took to respond to a Status request in the last scrape.", instantQuery("{{cluster}} {{member}}", orNaNPerMember(m.gauge(perMember, "etcd_monitor_member_rtt_seconds")))).
 			unit("s").colors("blue").size(4, 4),
 		stat("Raft lag", "Entries that the member still has to apply. At 5000, it rejects proposals.", instantQuery("{{cluster}} {{member}}", orNaNPerMember(m.gauge(perMember, "etcd_monitor_member_raft_lag_entries")))).
 			colors("green", 1000, "orange", 5000, "red").linkRunbooks("EtcdApplyLag", "EtcdRevisionLag").size(4, 4),
@@ -29,7 +30,7 @@ func memberStatusTiles() []*panel {
 			instantQuery("{{cluster}} {{member}}", orNaNPerMember(aggregate("min", perMember, m.selector("etcd_monitor_member_advertised_reachable"))))).
 			valueMappings(mapValues(1, "yes", "green", 0, "NO", "orange")).size(4, 4),
 		stat("Metrics last read", "When the digest collector last read the member's own metrics, which most of these panels use.",
-			instantQuery("{{cluster}} {{member}}", m.gauge(perMember, "etcd_monitor_member_digest_timestamp_seconds")+" * 1000")).
+			instantQuery("{{cluster}} {{member}}", orNaNPerMember(m.gauge(perMember, "etcd_monitor_member_digest_timestamp_seconds")+" * 1000"))).
 			unit("dateTimeFromNow").colors("blue").size(4, 4),
 	}
 }
@@ -64,16 +65,21 @@ func resourcePanels() []*panel {
 func thresholdUsage() *panel {
 	m := memberScope
 	gauge := func(metric string) string { return m.gauge(perMember, metric) }
-	of := func(legend, used, limit string) target {
-		return instantQuery(legend+": {{cluster}} {{member}}", used+"\n/ on (cluster) group_left ()\n"+limit)
+	bar := func(legend, metric, share string) target {
+		return instantQuery(legend+": {{cluster}} {{member}}", share+"\nor\n"+knownMembers()+" * NaN and "+aggregate("group", perMember, m.lostMembers(metric)))
 	}
-	return barGauge("Usage (% of warning threshold)", "Quota usage, file descriptors, memory, watchers and pending proposals, each as a percentage of its warning threshold.",
-		of("quota", m.quotaUsedRatio(), quotaWarningThreshold()),
-		instantQuery("open files: {{cluster}} {{member}}", gauge("etcd_monitor_member_open_fds")+"\n/\n(0.8 * "+gauge("etcd_monitor_member_max_fds")+")"),
-		of("memory", gauge("etcd_monitor_member_resident_memory_bytes"), thresholdQuery("memory_bytes")),
-		of("watchers", gauge("etcd_monitor_member_watchers"), thresholdQuery("watchers")),
-		of("proposals", gauge("etcd_monitor_member_proposals_pending"), thresholdQuery("max_pending_proposals"))).
-		unit("percentunit").axisRange(0, 1).colors("green", 1, "orange").decimals(1).size(12, 8).noDataHint(noDigestHint).
+	const per = "\n/ on (cluster) group_left ()\n"
+	of := func(legend, metric, limit string) target {
+		return bar(legend, metric, gauge(metric)+per+thresholdQuery(limit))
+	}
+
+	return barGauge("Usage (% of warning threshold)", "Quota usage, file descriptors, memory, watchers and pending proposals, each as a percentage of its warning threshold. All but the quota require the digest collector.",
+		bar("quota", statusMetric, m.quotaUsedRatio()+per+quotaWarningThreshold()),
+		bar("open files", "etcd_monitor_member_open_fds", gauge("etcd_monitor_member_open_fds")+"\n/\n(0.8 * "+gauge("etcd_monitor_member_max_fds")+")"),
+		of("memory", "etcd_monitor_member_resident_memory_bytes", "memory_bytes"),
+		of("watchers", "etcd_monitor_member_watchers", "watchers"),
+		of("proposals", "etcd_monitor_member_proposals_pending", "max_pending_proposals")).
+		unit("percentunit").axisRange(0, 1).colors("green", 1, "orange").decimals(1).size(12, 8).
 		linkRunbooks("EtcdDatabaseNearQuota", "EtcdFileDescriptorsNearLimit", "EtcdMemoryHigh", "EtcdWatcherExplosion", "EtcdProposalsPending")
 }
 

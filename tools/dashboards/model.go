@@ -128,16 +128,17 @@ type fieldConfig struct {
 }
 
 type field struct {
-	Unit       string         `json:"unit,omitempty"`
-	Decimals   *int           `json:"decimals,omitempty"`
-	Min        *float64       `json:"min,omitempty"`
-	Max        *float64       `json:"max,omitempty"`
-	NoValue    string         `json:"noValue,omitempty"`
-	Color      *color         `json:"color,omitempty"`
-	Mappings   []mapping      `json:"mappings,omitempty"`
-	Thresholds *thresholds    `json:"thresholds,omitempty"`
-	Links      []link         `json:"links,omitempty"`
-	Custom     map[string]any `json:"custom,omitempty"`
+	DisplayName string         `json:"displayName,omitempty"`
+	Unit        string         `json:"unit,omitempty"`
+	Decimals    *int           `json:"decimals,omitempty"`
+	Min         *float64       `json:"min,omitempty"`
+	Max         *float64       `json:"max,omitempty"`
+	NoValue     string         `json:"noValue,omitempty"`
+	Color       *color         `json:"color,omitempty"`
+	Mappings    []mapping      `json:"mappings,omitempty"`
+	Thresholds  *thresholds    `json:"thresholds,omitempty"`
+	Links       []link         `json:"links,omitempty"`
+	Custom      map[string]any `json:"custom,omitempty"`
 }
 
 type color struct {

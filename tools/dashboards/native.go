@@ -40,14 +40,16 @@ func unappliedProposals() string {
 }
 
 // nativeState returns a query that encodes each member's state as a sum: 1 if it sees a leader, 2 if it is
-// the leader and 4 if it is a learner. The value is -1 if the member cannot be scraped, and -2 if a metric is
-// missing.
+// the leader and 4 if it is a learner. The value is -1 if the member cannot be scraped, and -2 if a metric or
+// the target is missing.
 func nativeState() string {
 	has := jobOnly.gauge(perInstance, "etcd_server_has_leader")
 	scraped := has + "\n+ 2 * " + jobOnly.gauge(perInstance, "etcd_server_is_leader") +
 		"\n+ 4 * " + jobOnly.gauge(perInstance, "etcd_server_is_learner") +
 		"\nor " + has + " == 0\nor -2 * " + jobOnly.gauge(perInstance, "etcd_server_id")
-	return dedupeByMember("("+scraped+") and"+sameTarget+memberIDs(instanceScope)) + "\nor -" + unscrapedMembers()
+	downOrGone := "-" + aggregate("group", perInstance, jobOnly.selector("up")) + " or -2 * " + aggregate("group", perInstance, recentMemberIDs(jobOnly))
+
+	return dedupeByMember("("+scraped+") and"+sameTarget+memberIDs(instanceScope)) + "\nor " + unscrapedMembers() + " * (" + downOrGone + ")"
 }
 
 var nativeStateMappings = mapValues(-2, "unknown", grey, -1, "not scraped", "red", 0, "no leader", "orange", 1, "follower", "green", 2, "leader, unconfirmed", "orange",
@@ -61,7 +63,7 @@ func nativeElections() string {
 	seen := instanceScope.hourlyIncrease(perInstance, "etcd_server_leader_changes_seen_total")
 	byLeaders := seen + " and" + sameTarget + "max_over_time(" + jobOnly.selector("etcd_server_is_leader") + "[1h]) == 1"
 	return aggregate("min", perCluster, "topk by ("+perCluster+") (2, "+defaultClusterToJob(dedupeByMember(seen))+")\nor\n"+aggregate("max", perCluster, defaultClusterToJob(byLeaders))) +
-		"\nand " + selectedClusters()
+		"\nand " + selectedClusters() + "\nor " + knownNativeClusters() + " * NaN"
 }
 
 func nativeHealthPanels() []*panel {
@@ -69,18 +71,22 @@ func nativeHealthPanels() []*panel {
 	leaders := aggregate("max", "cluster, instance", defaultClusterToJob(dedupeByMember(instanceScope.selector("etcd_server_is_leader"))))
 	alerts := aggregate("max", "severity, alertname, cluster, instance", `ALERTS{alertname=~"Etcd.*",origin="native",alertstate="firing",severity!="none",cluster=~"$cluster|"}`)
 
+	// A count of 0 is shown only if no member is missing from it.
+	leastLeaderless := "(0 * count(" + lostTargets() + ") or vector(-1))"
+
 	return []*panel{
 		stat("Members scraped", "Members that Prometheus is scraping. A member that is scraped twice counts once in every panel.",
 			instantQuery("scraped", "count("+dedupeByMember(led)+")")).
 			colors("blue").size(4, 4),
 		stat("Targets down", "Members with a target that cannot be scraped: either the member is down, or only its metrics are unavailable.",
-			instantQuery("down", "count("+representativeTargets(downTargetIDs, lastProcessStartTimes)+" and"+sameTarget+instanceScope.selector("up")+")\nor\n0 * count("+selectedClusters()+")")).
+			instantQuery("down", targetsDown())).
 			colors("green", 1, "orange").size(4, 4),
 		stat("Leaderless members", "Members that see no leader. If no member sees one, the quorum is lost.",
-			instantQuery("leaderless", "sum("+dedupeByMember(led)+" == bool 0)")).
+			instantQuery("leaderless", "sum("+dedupeByMember(led)+" == bool 0) > "+leastLeaderless)).
 			colors("green", 1, "red").linkRunbooks("EtcdServerQuorumLost", "EtcdServerMemberNoLeader").size(4, 4),
 		leaderTile("The member that claims to be the leader. After an election, there can be two in one cluster until both have been scraped again.",
-			"instance", leaders+" == 1", withLabel("instance", noLeader, aggregate("max", perCluster, defaultClusterToJob(led+" and"+sameTarget+selectedIDs()))+" == 0")).
+			"instance", leaders+" == 1", withLabel("instance", noLeader, aggregate("max", perCluster, defaultClusterToJob(led+" and"+sameTarget+selectedIDs()))+" == 0"),
+			withLabel("instance", "unknown", knownNativeClusters())).
 			linkRunbooks("EtcdServerMultipleLeaders").size(4, 4),
 		stat("Leader changes (1h)", "Leader changes in the last hour, as counted by at least two members and by a current or former leader. The alert threshold depends on the number of members.",
 			instantQuery("{{cluster}}", nativeElections())).decimals(0).colors("blue").
@@ -136,19 +142,19 @@ func nativeRequests() []*panel {
 
 	return []*panel{
 		graph("Request rate", "Unary gRPC requests per second by method.", rangeQuery("{{cluster}} {{grpc_method}}", handled("cluster, grpc_method", only)+" > 0")).
-			unit("reqps").legendValues(),
+			unit("reqps").legendValues().combinesTargets(),
 		graph("Error rate", "Percentage of unary requests that failed with a server error. In etcd 3.5 and 3.6, requests that a client cancels may count too, with the code Unknown. Dashed line: the alert threshold, which applies to both the last five minutes and the last hour.",
-			rangeQuery("{{cluster}}", sumOfMembers(perCluster, faults)+"\n/\n("+all+" > 0)")).unit("percentunit").fixedThresholdLines(0.0144).
+			rangeQuery("{{cluster}}", sumOfMembers(perCluster, faults)+"\n/\n("+all+" > 0)")).unit("percentunit").fixedThresholdLines(0.0144).combinesTargets().
 			linkRunbooks("EtcdServerGRPCErrorBudgetBurn", "EtcdServerGRPCErrorsSlowBurn"),
 		graph("Errors by method and code", "Unary requests per second that failed with a server error, as the alerts count them.",
 			memberLines("{{instance}} {{grpc_method}}: {{grpc_code}}", failed+" > 0", "grpc_method", "grpc_code")).
 			unit("reqps").noDataHint("this graph shows only server errors").inDetailsRow(),
 		graph("Request latency p99 by method", "Latency as measured by etcd. Requires --metrics=extensive, unlike etcd-monitor's latency probes.",
 			rangeQuery("{{cluster}} {{grpc_method}}", clusterP99("cluster, grpc_method", "grpc_server_handling_seconds", only))).
-			unit("s").logarithmic().linkRunbooks("EtcdServerGRPCRequestsSlow").noDataHint("requires etcd with --metrics=extensive").inDetailsRow(),
+			unit("s").logarithmic().combinesTargets().linkRunbooks("EtcdServerGRPCRequestsSlow").noDataHint("requires etcd with --metrics=extensive").inDetailsRow(),
 		graph("Request latency p99 by type", "Time from request to response. etcd 3.7 and later.",
 			rangeQuery("{{cluster}} {{type}}", clusterP99("cluster, type", "etcd_server_request_duration_seconds"))).
-			unit("s").logarithmic().noDataHint("requires etcd 3.7 or later").inDetailsRow(),
+			unit("s").logarithmic().combinesTargets().noDataHint("requires etcd 3.7 or later").inDetailsRow(),
 		graph("Active streams", "Open watch and lease streams.",
 			twoLinesPerMember("watch", streams("Watch"), "lease", streams("LeaseKeepAlive"))).unit("short"),
 	}

@@ -13,7 +13,7 @@ func overviewTiles() []*panel {
 		readLatencyTile().id(52),
 		stat("Time to quota", "Time until the first member reaches its quota at the current growth rate. Orange below two days. EtcdDatabaseFillingUp reports the same figure, but ignores a single burst of writes.",
 			instantQuery("{{cluster}}", orNaNPerCluster(timeToQuota()))).unit("dtdurations").colors("orange", quotaForecastSeconds, "blue").
-			valueMappings(timeToQuotaMappings).linkRunbooks("EtcdDatabaseFillingUp").id(32),
+			valueMappings(timeToQuotaMappings).combinesMembers(c, statusMetric).linkRunbooks("EtcdDatabaseFillingUp").id(32),
 		leaderTile("The member that claims to be the leader and serves linearizable reads.", "member",
 			leaderQuery(), withLabel("member", noLeader, leaderless), withLabel("member", "unknown", knownClusters())).id(3),
 		stat("Fault tolerance", "How many more voting members can fail without losing the quorum. At 0, the next failure causes an outage.",
@@ -35,7 +35,8 @@ func readLatencyTile() *panel {
 
 	return stat("Read p99", "99th percentile of linearizable read latency on the slowest member, over five minutes. Orange above the alert threshold.",
 		instantQuery("{{cluster}}", "("+orNaNPerCluster(p99)+")\nunless\n"+tooSlow), instantQuery("{{cluster}}", tooSlow)).
-		unit("s").colors("blue").override("byFrameRefID", "B", property{"thresholds", thresholdSteps("orange")}).linkRunbooks("EtcdProbeLatencyHigh")
+		unit("s").colors("blue").override("byFrameRefID", "B", property{"thresholds", thresholdSteps("orange")}).
+		combinesMembers(clusterScope, statusMetric).linkRunbooks("EtcdProbeLatencyHigh")
 }
 
 // overviewGraphs returns the graphs of the Overview row. The row is expanded by default, so every graph must
@@ -49,16 +50,18 @@ func overviewGraphs() []*panel {
 		clientLatencyP99().size(12, 8).id(54),
 		walFsyncPanel().size(12, 8).id(40),
 		graph("Request rate", "Unary gRPC requests per second by method, including etcd-monitor's probes. Requires the digest collector.",
-			rangeQuery("{{cluster}} {{method}}", m.unaryRequests("cluster, method")+" > 0")).unit("reqps").noDataHint(noDigestHint).size(12, 8).id(44),
+			rangeQuery("{{cluster}} {{method}}", m.unaryRequests("cluster, method")+" > 0")).unit("reqps").noDataHint(noDigestHint).combinesMembers(m, digestMetric).size(12, 8).id(44),
 
 		graph("Database size", "Size of the database file and the space in use, on the largest member. etcd reuses the difference, and defragmentation frees it.",
-			rangeQuery("{{cluster}} total", m.gauge(perCluster, "etcd_monitor_member_db_size_bytes")),
-			rangeQuery("{{cluster}} in use", m.gauge(perCluster, "etcd_monitor_member_db_in_use_bytes"))).
-			unit("bytes").linkRunbooks("EtcdDatabaseFragmented").id(30),
+			rangeQuery("{{cluster}} {{line}}", namedLines(
+				"total", m.gauge(perCluster, "etcd_monitor_member_db_size_bytes"),
+				"in use", m.gauge(perCluster, "etcd_monitor_member_db_in_use_bytes")))).
+			unit("bytes").linkRunbooks("EtcdDatabaseFragmented").combinesMembers(m, statusMetric).id(30),
 		graph("Database growth rate", "Growth over two minutes, on the fastest-growing member. Regular steps and compactions are averaged out. Time to quota is based on the total size.",
-			rangeQuery("{{cluster}} total", m.gauge(perCluster, "etcd_monitor_member_db_growth_bytes_per_second")),
-			rangeQuery("{{cluster}} in use", m.gauge(perCluster, "etcd_monitor_member_db_in_use_growth_bytes_per_second"))).
-			unit("binBps").linkRunbooks("EtcdDatabaseFillingUp").noDataHint("requires a minute of history").id(31),
+			rangeQuery("{{cluster}} {{line}}", namedLines(
+				"total", m.gauge(perCluster, "etcd_monitor_member_db_growth_bytes_per_second"),
+				"in use", m.gauge(perCluster, "etcd_monitor_member_db_in_use_growth_bytes_per_second")))).
+			unit("binBps").linkRunbooks("EtcdDatabaseFillingUp").noDataHint("requires a minute of history").combinesMembers(m, statusMetric).id(31),
 		graph("Quota used", "Size of the database file as a percentage of its quota. At 100%, etcd raises NOSPACE and rejects writes. Dashed lines: the alert thresholds.",
 			rangeQuery("{{cluster}} {{member}}", m.quotaUsedRatio())).unit("percentunit").
 			thresholdLines(quotaWarningThreshold(), thresholdQuery("db_quota_ratio_critical")).linkRunbooks("EtcdDatabaseNearQuota", "EtcdAlarmActive").id(29),

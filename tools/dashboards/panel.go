@@ -1,10 +1,29 @@
 package main
 
-import "cmp"
+import (
+	"cmp"
+	"slices"
+	"strings"
+)
 
 // rangeQuery returns a range query. The legend argument names its series and may contain {{label}} placeholders.
 func rangeQuery(legend, expr string) target {
 	return target{Datasource: selectedDatasource, Expr: expr, LegendFormat: legend, Format: "time_series", Range: true}
+}
+
+// namedLines combines pairs of a name and a query into one query, with the names in the label line. What is
+// added to the result then takes up room only once.
+func namedLines(pairs ...string) string {
+	var all []string
+	for pair := range slices.Chunk(pairs, 2) {
+		all = append(all, withLabel("line", pair[0], pair[1]))
+	}
+	return strings.Join(all, "\nor ")
+}
+
+// percentileLines returns a query for three percentiles, given one for a quantile.
+func percentileLines(of func(quantile string) string) string {
+	return namedLines("p50", of("0.5"), "p95", of("0.95"), "p99", of("0.99"))
 }
 
 // instantQuery returns an instant query, which fetches only the latest value and so keeps tables and stat panels cheap.
@@ -31,8 +50,9 @@ func newPanel(kind, title, description string, width, height int, targets []targ
 func graph(title, description string, targets ...target) *panel {
 	p := newPanel("timeseries", title, description, 8, 8, targets)
 	p.FieldConfig.Defaults.Color = &color{Mode: "palette-classic"}
+	// With showPoints "never", Grafana would not draw a value between two gaps.
 	p.FieldConfig.Defaults.Custom = map[string]any{
-		"drawStyle": "line", "lineWidth": 1, "fillOpacity": 8, "showPoints": "never", "axisSoftMin": 0,
+		"drawStyle": "line", "lineWidth": 1, "fillOpacity": 8, "showPoints": "auto", "axisSoftMin": 0,
 	}
 	p.Options = map[string]any{
 		"legend":  legendOptions("list"),
@@ -101,6 +121,8 @@ func timeline(title, description string, targets ...target) *panel {
 func barGauge(title, description string, targets ...target) *panel {
 	p := newPanel("bargauge", title, description, 8, 8, targets).colors("green")
 	p.FieldConfig.Defaults.Min = new(0.0) // Otherwise the smallest value has no bar.
+	// Without a display name, Grafana hides the name of a lone bar.
+	p.FieldConfig.Defaults.DisplayName = "${__field.displayName}"
 	p.Options = map[string]any{
 		"displayMode": "basic", "orientation": "horizontal", "valueMode": "color", "namePlacement": "auto", "showUnfilled": true,
 		"sizing": "auto", "minVizWidth": 8, "minVizHeight": 16, "maxVizHeight": 40,

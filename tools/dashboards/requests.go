@@ -13,15 +13,15 @@ func clientQuantile(quantile string, matchers ...string) string {
 
 func clientLatencyP99() *panel {
 	return graph("Client read and write latency p99", aboutClientLatency, rangeQuery("{{cluster}} {{op}}", clientQuantile("0.99"))).
-		unit("s").logarithmic().linkRunbooks("EtcdWritesSlow").noDataHint("requires the digest collector, and etcd 3.6 or --metrics=extensive")
+		unit("s").logarithmic().combinesMembers(memberScope, digestMetric).
+		linkRunbooks("EtcdWritesSlow").noDataHint("requires the digest collector, and etcd 3.6 or --metrics=extensive")
 }
 
 // clientLatency returns a graph of the p50, p95 and p99 latency of the requests that matcher selects. The
 // release argument is the first etcd release that measures them by default.
 func clientLatency(title, matcher, release string) *panel {
-	percentile := func(name, quantile string) target {
-		return rangeQuery("{{cluster}} {{op}} "+name, clientQuantile(quantile, matcher))
-	}
-	return graph(title, aboutClientLatency, percentile("p50", "0.5"), percentile("p95", "0.95"), percentile("p99", "0.99")).
-		unit("s").logarithmic().noDataHint("requires such requests, the digest collector, and etcd "+release+" or --metrics=extensive").size(12, 8)
+	lines := percentileLines(func(quantile string) string { return clientQuantile(quantile, matcher) })
+	return graph(title, aboutClientLatency, rangeQuery("{{cluster}} {{op}} {{line}}", lines)).
+		unit("s").logarithmic().combinesMembers(memberScope, digestMetric).
+		noDataHint("requires such requests, the digest collector, and etcd "+release+" or --metrics=extensive").size(12, 8)
 }

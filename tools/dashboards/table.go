@@ -115,5 +115,5 @@ var (
 	stateMappings  = mapValues(-1, "unknown", grey, 0, "down", "red", 1, "up, unconfirmed", "orange", 2, "up", "text", 3, "follower", "green",
 		5, "leader, unconfirmed", "orange", 7, "leader", "blue", 8, "learner, down", "red", 9, "learner", "purple")
 	severityMappings = mapValues("critical", "critical", "red", "warning", "warning", "orange", "info", "info", "blue", "none", "none firing", "green",
-		unreportedSeverity, "none reported", "text")
+		unreportedSeverity, "none reported", "text", "unknown", "unknown", grey)
 )

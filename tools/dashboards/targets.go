@@ -67,5 +67,50 @@ func selectedIDs() string {
 // selectedClusters returns a query that is 1 for each selected cluster, even if all its targets are down.
 func selectedClusters() string {
 	targets := withClusterLabel.selector("up") + " or " + withoutClusterLabel.selector("up") + unlessDuplicateTarget(lastProcessStartTimes)
-	return aggregate("group", perCluster, defaultClusterToJob("("+targets+") and"+sameTarget+lastKnownMemberIDs()))
+	return clustersOf("(" + targets + ") and" + sameTarget + lastKnownMemberIDs())
+}
+
+// lostTargets returns a query for the selected targets whose member was scraped within the last hour, but is not now.
+func lostTargets() string {
+	return recentTargetsWithout(memberIDs(jobOnly))
+}
+
+// recentTargetsWithout returns a query for the selected targets of the last hour that have no series in present,
+// unless another target scrapes their member.
+func recentTargetsWithout(present string) string {
+	return "(" + recentMemberIDs(withClusterLabel) + " or " + recentMemberIDs(withoutClusterLabel) + ")" +
+		" unless on (" + perClusterMemberID + ") " + memberIDs(jobOnly) + " unless" + sameTarget + present
+}
+
+// departedTargets returns a query for the lost targets that service discovery has dropped too. Their members may
+// have failed or been removed.
+func departedTargets() string {
+	return recentTargetsWithout(jobOnly.selector("up"))
+}
+
+// clustersOf returns a query that is 1 for each cluster of the targets.
+func clustersOf(targets string) string {
+	return aggregate("group", perCluster, defaultClusterToJob(targets))
+}
+
+// knownNativeClusters is like selectedClusters, but keeps a cluster for an hour after its targets have departed.
+func knownNativeClusters() string {
+	return "(" + selectedClusters() + " or " + clustersOf(departedTargets()) + ")"
+}
+
+// combinesTargets is the Native dashboard's form of combinesMembers.
+func (p *panel) combinesTargets() *panel {
+	return p.markIncomplete(clustersOf(lostTargets()), clustersOf(memberIDs(jobOnly)))
+}
+
+// targetsDown returns a query for the number of members with a target that is down. If no member was ever
+// scraped, it counts the targets of jobs that are named after etcd, apart from the exporter's.
+func targetsDown() string {
+	down := func(s scope) string {
+		return s.selector("up", promql.DefaultJobMatcher, `job!~".*etcd-monitor.*"`) + " == 0"
+	}
+
+	return "count(" + representativeTargets(downTargetIDs, lastProcessStartTimes) + " and" + sameTarget + instanceScope.selector("up") + ")" +
+		"\nor\n0 * count(" + selectedClusters() + ") unless on () count(" + departedTargets() + ")" +
+		"\nor\ncount(" + down(withClusterLabel) + " or " + down(withoutClusterLabel) + ") unless on () count(" + recentMemberIDs(jobOnly) + ")"
 }

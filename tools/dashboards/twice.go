@@ -57,14 +57,14 @@ func memberLines(legend, query string, labels ...string) target {
 // twoLinesPerMember returns a range query that draws two lines per member. Combining them saves space, because most of
 // the query text is there to deduplicate members.
 func twoLinesPerMember(name, query, otherName, other string) target {
-	return memberLines("{{instance}} {{line}}", withLabel("line", name, query)+"\nor "+withLabel("line", otherName, other), "line")
+	return memberLines("{{instance}} {{line}}", namedLines(name, query, otherName, other), "line")
 }
 
-// unscrapedMembers returns a query that is 1 for each member whose scrape targets are all down. If possible,
+// unscrapedMembers returns a query that is 1 for each member whose scrape targets are all down or gone. If possible,
 // the result has the same instance label that the member was shown with while it was up.
 func unscrapedMembers() string {
 	down := func(recent, failing string) string {
-		return "(" + onePerGroup(memberIdentityLabels, recent) + " and" + sameTarget + jobOnly.selector("up") + " == 0" +
+		return "(" + onePerGroup(memberIdentityLabels, recent) + " unless" + sameTarget + jobOnly.selector("up") + " == 1" +
 			"\nor on (" + memberIdentityLabels + ") " + onePerGroup(memberIdentityLabels, failing) + ")"
 	}
 	withCluster := down(recentMemberIDs(withClusterLabel), downTargetIDs(withClusterLabel)) + "\nunless on (" + perClusterMemberID + ") " + memberIDs(withClusterLabel)
@@ -74,7 +74,7 @@ func unscrapedMembers() string {
 	// A member also counts as scraped if its only working target has no cluster label.
 	return aggregate("group", perInstance, withHost(withCluster+"\nor "+without)+
 		"\nunless"+sameHost+withHost(memberIDs(withoutClusterLabel))+
-		"\nunless on (cluster, instance) "+memberIDs(instanceScope))
+		"\nunless on (cluster, instance) "+memberIDs(jobOnly))
 }
 
 // unlessDuplicateTarget returns an unless clause that drops a target if another target with a cluster label

@@ -31,10 +31,14 @@ func (p *panel) showMissing() {
 	case p.Type == "stat" || p.Type == "bargauge":
 		f.NoValue = cmp.Or(f.NoValue, "unknown")
 		f.Mappings = withMissingMapping(f.Mappings, f.NoValue)
-	case f.NoValue != "":
-		// Without this override, Grafana would repeat the "No data" message in every empty cell of a table,
-		// legend or tooltip.
+	case f.NoValue == "":
+	case p.Type == "table":
+		// Without this override, Grafana would repeat the "No data" message in every empty cell.
 		p.override("byRegexp", "/.*/", property{"noValue", ""})
+	default:
+		// The same goes for legends and tooltips. A graph fills its gaps with this text if it reads as a number,
+		// and an empty text reads as 0.
+		p.override("byRegexp", "/.*/", property{"noValue", "–"})
 	}
 }
 
@@ -59,6 +63,53 @@ func (s scope) lastSeen(metric string) string {
 // membersInUnknownState returns a query for the configured members whose up or down state is unknown.
 func membersInUnknownState() string {
 	return clusterScope.gauge(perMember, "etcd_monitor_member_configured") + " unless " + clusterScope.gauge(perMember, "etcd_monitor_member_up")
+}
+
+// unobservedClusters returns a query for the known clusters whose exporter has disappeared.
+func unobservedClusters() string {
+	return "(" + knownClusters() + " unless " + clusterScope.gauge(perCluster, "etcd_monitor_cluster_up") + ")"
+}
+
+// A member has statusMetric while it responds, and digestMetric while its own metrics can be read.
+const statusMetric, digestMetric = "etcd_monitor_member_db_size_bytes", "etcd_monitor_member_proposals_pending"
+
+// lostMembers returns a query for the members that had metric within the last hour, but lack it now.
+// A member that never has it, as without the digest collector, leaves no gap in a figure.
+func (s scope) lostMembers(metric string) string {
+	return s.lastSeen(metric) + " unless on (cluster, member) " + s.selector(metric)
+}
+
+// incompleteClusters returns a query that is 1 for each cluster with a lost member that has not been removed.
+func (s scope) incompleteClusters(metric string) string {
+	return aggregate("group", perCluster, s.lostMembers(metric)+" and on (cluster, member) "+s.selector("etcd_monitor_member_configured"))
+}
+
+// combinesMembers is for a panel that shows the worst or the sum of the members that have metric.
+func (p *panel) combinesMembers(s scope, metric string) *panel {
+	if p.Type == "stat" {
+		// A lone tile would hide its name, and a tile outlasts its exporter.
+		return p.showSeriesNames().markIncomplete(s.incompleteClusters(metric), knownClusters())
+	}
+	return p.markIncomplete(s.incompleteClusters(metric), aggregate("group", perCluster, clusterScope.selector("etcd_monitor_cluster_up")))
+}
+
+const incompleteNote = "(some members unknown)"
+
+// withIncompleteLabel adds incompleteNote to the results for incomplete clusters. all must be 1 for every cluster.
+func withIncompleteLabel(query, incomplete, all string) string {
+	return "(" + query + ")\n* on (cluster) group_left (incomplete) (" + withLabel("incomplete", incompleteNote, incomplete) + " or on (cluster) " + all + ")"
+}
+
+// markIncomplete renames the series of incomplete clusters, because they improve when the worst member drops
+// out. Hiding them would leave the panel empty during an incident.
+func (p *panel) markIncomplete(incomplete, all string) *panel {
+	for i, t := range p.Targets {
+		if strings.Contains(t.LegendFormat, "{{cluster}}") {
+			p.Targets[i].Expr = withIncompleteLabel(t.Expr, incomplete, all)
+			p.Targets[i].LegendFormat += " {{incomplete}}"
+		}
+	}
+	return p
 }
 
 // firstPerCluster combines queries so that each cluster gets the results of the first query that has any for it.
@@ -90,6 +141,11 @@ func countInFleet(values, condition string) string {
 func watchdogQuery() string {
 	const name = `alertname="EtcdMonitorWatchdog"`
 	return "group(" + noCluster.selector("ALERTS", name) + " or " + clusterScope.selector("ALERTS", name) + ")"
+}
+
+// alertsAreCurrent is like watchdogQuery, but has no result while an exporter is missing, whose warnings then end.
+func alertsAreCurrent() string {
+	return "(" + watchdogQuery() + " unless on () " + unobservedClusters() + ")"
 }
 
 // withLabel adds a label with a fixed text to the results of query, for display in a text column. The text must

@@ -39,7 +39,7 @@ func expirySeverity(left string) string {
 	return severityQuery(compareToLimit(left, "<", thresholdQuery("certificate_warning_seconds")), compareToLimit(left, "<", thresholdQuery("certificate_critical_seconds")))
 }
 
-var expiryMappings = mapValues(0, "ok", "green", 1, "renew", "orange", 2, "RENEW NOW", "red")
+var expiryMappings = mapValues(-1, "unknown", grey, 0, "ok", "green", 1, "renew", "orange", 2, "RENEW NOW", "red")
 
 // faultTolerance returns a query for the number of voting members that can fail without losing the quorum. It
 // has two special values. 0.5 marks a working cluster that is too small to tolerate any failure, for which

@@ -10,6 +10,7 @@ grafana.standardTransformersRegistry.setInit(() =>
     .map((t) => ({ id: t.id, name: t.name, transformation: () => t })));
 
 const standard = {
+  displayName: grafana.displayNameOverrideProcessor,
   unit: grafana.stringOverrideProcessor,
   noValue: grafana.stringOverrideProcessor,
   decimals: grafana.numberOverrideProcessor,
@@ -32,6 +33,7 @@ function registryFor({ defaults, overrides }) {
     path: id.replace('custom.', ''),
     isCustom: custom.has(id),
     process: standard[id] ?? grafana.identityOverrideProcessor,
+    settings: { expandTemplateVars: id === 'displayName' },
     shouldApply: (field) => field.type !== 'time',
   })));
 }
@@ -66,8 +68,12 @@ function tableFrame({ refId }, series, alone) {
   });
 }
 
-// Substitutes series labels and row values for the variables in a data link.
+// Substitutes series labels and row values for the variables in a data link or a display name.
 function replaceVariables(text, scoped) {
+  if (text === '${__field.displayName}') {
+    const { field, frame, data } = scoped.__dataContext.value;
+    return grafana.getFieldDisplayName(field, frame, data);
+  }
   return text.replace(/\$\{__(field\.labels|data\.fields)\.(\w+)(:percentencode)?}/g, (_, source, name, encoded) => {
     const { frame, field, rowIndex } = scoped.__dataContext.value;
     const values = source === 'field.labels' ? field.labels : grafana.getFieldDisplayValuesProxy({ frame, rowIndex });
@@ -75,23 +81,36 @@ function replaceVariables(text, scoped) {
   });
 }
 
-async function framesOf({ panel, results }, step) {
+// Graphs and timelines insert null for each missing step, and then replace it if "No value" reads as a number.
+// See prepareGraphableFields and prepareTimelineFields in Grafana's application.
+function withGaps(frame, { from, to }) {
+  return grafana.nullToValue(grafana.applyNullInsertThreshold({ frame, refFieldPseudoMin: from, refFieldPseudoMax: to }));
+}
+
+async function framesOf({ panel, results }, page) {
   const { targets, fieldConfig, transformations = [] } = panel;
   let data = targets.flatMap((target, i) => target.format === 'table'
     ? tableFrame(target, results[i], targets.length === 1)
-    : results[i].map((series) => seriesFrame(target, series, step)));
+    : results[i].map((series) => seriesFrame(target, series, page.step)));
 
   // Grafana would skip a transformation that is not registered.
   transformations.forEach((t) => grafana.standardTransformersRegistry.get(t.id));
   await grafana.transformDataFrame(transformations, data).forEach((transformed) => { data = transformed; });
 
   const fieldConfigRegistry = registryFor(fieldConfig);
-  return grafana.applyFieldOverrides({ data, fieldConfig, fieldConfigRegistry, replaceVariables, theme, timeZone: 'utc' });
+  const frames = grafana.applyFieldOverrides({ data, fieldConfig, fieldConfigRegistry, replaceVariables, theme, timeZone: 'utc' });
+  return ['timeseries', 'state-timeline'].includes(panel.type) ? frames.map((frame) => withGaps(frame, page)) : frames;
 }
 
 // Returns the tiles of a stat, or the bars of a bar gauge.
-function tilesOf({ fieldConfig, options: { reduceOptions } }, data) {
-  return grafana.getFieldDisplayValues({ data, fieldConfig, reduceOptions, replaceVariables, theme, timeZone: 'utc' });
+function tilesOf({ type, fieldConfig, options: { reduceOptions } }, data) {
+  const tiles = grafana.getFieldDisplayValues({ data, fieldConfig, reduceOptions, replaceVariables, theme, timeZone: 'utc' });
+
+  // See clearNameForSingleSeries in Grafana's application.
+  if (type === 'bargauge' && tiles.length === 1 && !tiles[0].field.displayName) {
+    delete tiles[0].display.title;
+  }
+  return tiles;
 }
 
 // Returns the bars in one row of a state timeline. Grafana's libraries do not include this panel,
@@ -99,7 +118,7 @@ function tilesOf({ fieldConfig, options: { reduceOptions } }, data) {
 function statesOf({ fields: [time, field] }, { from, to, step }) {
   const states = [];
   for (let at = from; at <= to; at += step) {
-    const value = field.values[time.values.indexOf(at)];
+    const value = field.values[time.values.findLastIndex((t) => t <= at)] ?? undefined; // A state lasts until the next value.
     if (states.length === 0 || !Object.is(states.at(-1).value, value)) {
       states.push({ value, steps: 0, display: value === undefined ? { text: '' } : field.display(value) });
     }

@@ -48,10 +48,12 @@ function timeline(panel, frames, page) {
     .map(({ display }) => cell(nameOf(frame), display, true, frame.fields[1].getLinks({}))));
 }
 
-function lines(panel, frames, page) {
+// A line is represented by the first value in its legend, or else by its end.
+function lines(panel, frames) {
+  const [calc = 'last'] = panel.options.legend.calcs;
   return frames.map((frame) => {
-    const [time, field] = frame.fields;
-    return [cell(nameOf(frame), field.display(time.values.at(-1) === page.to ? field.values.at(-1) : null), false)];
+    const field = { ...frame.fields[1], state: undefined };
+    return [cell(nameOf(frame), field.display(grafana.reduceField({ field, reducers: [calc] })[calc]), false)];
   });
 }
 
@@ -67,7 +69,7 @@ async function see(answered, page) {
   const { panel, results } = answered;
   const empty = results.flat().length === 0;
   const rowsOf = kinds[panel.type];
-  const rows = empty && rowsOf !== tiles ? [[{ text: emptyText(panel) }]] : rowsOf(panel, await framesOf(answered, page.step), page);
+  const rows = empty && rowsOf !== tiles ? [[{ text: emptyText(panel) }]] : rowsOf(panel, await framesOf(answered, page), page);
   return { title: panel.title, type: panel.type, empty, rows };
 }
 

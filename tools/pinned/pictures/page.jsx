@@ -64,7 +64,7 @@ async function draw(answered) {
     return <h5 key={panel.id} style={{ ...style, padding: 4 }}>{panel.title}</h5>;
   }
 
-  const frames = await framesOf(answered, page.step);
+  const frames = await framesOf(answered, page);
   cacheFieldDisplayNames(frames);
   const Kind = results.flat().length === 0 && kinds[panel.type] !== Tiles ? Empty : kinds[panel.type];
   return (
