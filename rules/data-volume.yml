@@ -62,7 +62,8 @@ groups:
             etcd_monitor:volume_fall_bytes:2h < 16 * 64e6
             and etcd_monitor:volume_avail_bytes >= min_over_time(etcd_monitor:volume_avail_bytes[6h] offset 90m)
           )
-          or -1 - (etcd_monitor:volume_inodes_free_ratio / (min_over_time(etcd_monitor:volume_inodes_fall_ratio:6m[30m]) / 360) < 6 * 3600)
+          or on (cluster, instance, mountpoint)
+          -1 - (etcd_monitor:volume_inodes_free_ratio / (min_over_time(etcd_monitor:volume_inodes_fall_ratio:6m[30m]) / 360) < 6 * 3600)
         for: 10m
         labels: {severity: warning, origin: exporter, kind: data_volume_filling_up, type: disk_usage}
         annotations:
