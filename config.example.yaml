@@ -258,9 +258,9 @@ prometheus:
   #keep_labels: [team, namespace]
   # Exporters of one group mean the same cluster by "default". The chart sets this.
   #exporter_group: shop
-  # "false" omits the alerts with severity none, so that Alertmanager needs no change.
-  # "watchdog" does the same but keeps the dead man's switch alert for you to route.
-  helper_alerts: true
+  # The alerts with severity none are included if a channel is enabled above.
+  # "watchdog" keeps only the dead man's switch alert, for you to route.
+  #helper_alerts: watchdog
   # Turns alerts off, delays them, or changes their severity, labels or annotations.
   #custom_rules: {EtcdPeerRoundTripSlow: {enabled: false}, EtcdMemberDown: {severity: critical}}
   # The rest is for the native rules, which read etcd's own metrics.

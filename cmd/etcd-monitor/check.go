@@ -72,7 +72,10 @@ func (c *checkConfig) run(ctx context.Context, stdout, stderr io.Writer) error {
 		routeWarnings = append(routeWarnings, config.Warning(secret))
 	}
 
-	routes := explainCustomRoutes(f, !f.Alerts().HasChannels())
+	routes, err := explainCustomRoutes(f, !f.Alerts().HasChannels())
+	if err != nil {
+		return err
+	}
 	for _, w := range slices.Concat(loaded.Warnings, routeWarnings, routes.Warnings, checkHistory(ctx, f)) {
 		if w.Key != "" { // A warning without a key applies to the whole file.
 			w.Message = w.Key + ": " + w.Message

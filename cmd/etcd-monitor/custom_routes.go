@@ -24,19 +24,18 @@ func withCustomRoutes(c *config.File) (*config.File, []config.Warning, error) {
 	return amrouting.LoadCustomRoutes(c, templates)
 }
 
-// explainCustomRoutes says what the custom routes do, if they have been read. A failure is only a warning, because
-// the routes can be rendered without it.
-func explainCustomRoutes(c *config.File, besideOwnRoutes bool) promcheck.CustomRoutesReport {
-	if c.Alerts().CustomRoutes().Top == nil {
-		return promcheck.CustomRoutesReport{}
+// explainCustomRoutes says what the custom routes do, if they have been read and define anything.
+func explainCustomRoutes(c *config.File, besideOwnRoutes bool) (promcheck.CustomRoutesReport, error) {
+	if file := c.Alerts().CustomRoutes(); len(file.Used)+len(file.Defined) == 0 {
+		return promcheck.CustomRoutesReport{}, nil
 	}
+	return promcheck.ExplainCustomRoutes(c, besideOwnRoutes, time.Now())
+}
 
-	report, err := promcheck.ExplainCustomRoutes(c, besideOwnRoutes, time.Now())
-	if err != nil {
-		origin := config.Origin{Source: config.InFile, Name: c.CustomRoutesFile()}
-		return promcheck.CustomRoutesReport{Warnings: []config.Warning{{Origin: origin, Message: "cannot tell where these routes send the alerts: " + err.Error()}}}
-	}
-	return report
+// noFallback says why a site whose custom routes lose pages gets no complete configuration.
+func noFallback(c *config.File) string {
+	return "some pages would reach nobody, and no receiver is notified at all hours: enable a channel, " +
+		`or end ` + c.CustomRoutesFile() + ` with a route for severity="critical"`
 }
 
 // loadWithRoutes is like loadAndWarn, for the commands that render the routes.
@@ -52,10 +51,10 @@ func (s *settings) loadWithRoutes(ctx context.Context, stderr io.Writer, section
 }
 
 // loadForRules is like loadAndWarn, for the commands that render or check the rules. They need the custom routes
-// only without helper alerts, when a receiver decides whether the watchdog alert is kept.
+// only if a receiver in that file can decide which helper alerts are kept.
 func (s *settings) loadForRules(ctx context.Context, stderr io.Writer) (*config.File, error) {
 	c, err := s.loadAndWarn(ctx, stderr, "prometheus")
-	if err != nil || c.HelperAlerts() || c.WatchdogHasReceiver() {
+	if err != nil || c.HelperAlerts() || c.HelperAlertsAreSet() && c.WatchdogHasReceiver() {
 		return c, err
 	}
 

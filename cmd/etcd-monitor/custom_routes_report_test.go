@@ -23,8 +23,9 @@ alerts:
 time_intervals:
   - {name: office, time_intervals: [{weekdays: ['monday:friday']}]}
   - {name: minute, time_intervals: [{times: [{start_time: '03:07', end_time: '03:08'}], weekdays: [sunday]}]}
+  - {name: weekend, time_intervals: [{weekdays: [saturday, sunday]}]}
 `
-		lost  = "this route can keep a page"
+		lost  = "keep a page"
 		none  = "this route matches none of the bundled alerts: "
 		muted = "can mute it"
 	)
@@ -47,9 +48,11 @@ time_intervals:
 			routes:     "- {matchers: [alertname = EtcdDatabaseFragmented], receiver: slack}", warning: "turned off",
 		},
 
-		"discarded by an external label": {routes: "- {matchers: [env = a], receiver: slack}\n- {matchers: ['env =~ b|c'], receiver: nobody}", warning: ":3:3: " + lost},
-		"one minute a week":              {routes: "- receiver: slack\n  routes:\n  - mute_time_intervals: [minute]", warning: ":4:5: " + lost},
+		"discarded by an external label": {routes: "- {matchers: [env = a], receiver: slack}\n- {matchers: ['env =~ b|c'], receiver: nobody}", warning: ":3:3: this route can " + lost},
+		"one minute a week":              {routes: "- receiver: slack\n  routes:\n  - mute_time_intervals: [minute]", warning: ":4:5: this route would " + lost},
 		"taking turns":                   {routes: "- {receiver: slack, active_time_intervals: [office], continue: true}\n- {receiver: slack, mute_time_intervals: [office]}"},
+		"two shifts":                     {routes: "- {receiver: slack, active_time_intervals: [office], continue: true}\n- {receiver: slack, active_time_intervals: [weekend]}"},
+		"a gap between shifts":           {routes: "- {receiver: slack, active_time_intervals: [office], continue: true}\n- {receiver: slack, active_time_intervals: [minute]}", warning: `goes to "pagerduty" instead`},
 		"a copy in office hours":         {routes: "- {receiver: slack, active_time_intervals: [office], continue: true}"},
 		"copied, then discarded":         {routes: "- {matchers: ['a =~ b.'], receiver: slack, continue: true}\n- {matchers: ['a =~ b.'], receiver: nobody}"},
 		"lost only without paging":       {routes: "- {receiver: nobody, routes: [{matchers: [severity = critical], receiver: pagerduty}]}", warning: lost},

@@ -2,6 +2,7 @@ package main
 
 import (
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
@@ -43,12 +44,65 @@ func TestRenderSaysWhenCustomRoutesAreTheOnlyWayToAPerson(t *testing.T) {
 	site := routedSite(t, "routes: [{matchers: [severity = warning], receiver: dba}]"+dba)
 	_, _, stderr := runCommand(t, "render", "alertmanager", site)
 
-	contains(t, stderr, []string{"severity critical will only be written", "severity info"}, []string{"severity warning"})
+	contains(t, stderr, []string{`pages that no route delivers go to "dba"`, "severity info will only be written"}, []string{"severity warning", "severity critical"})
 
 	dir := t.TempDir()
 	_, _, stderr = runCommand(t, "render", "all", "--out="+dir, site)
 	contains(t, stderr, []string{"routes.yml:1:10: this route matches"}, []string{"will only be written"})
 	contains(t, rendered{dir: dir}.read(t, "alertmanager/additions.yml"), []string{"receiver: etcd-dba"}, nil)
+}
+
+func TestNoCompleteFileIsWrittenThatLosesPages(t *testing.T) {
+	site := routedSite(t, `
+routes: [{receiver: dba, active_time_intervals: [office], continue: true}]
+receivers: [{name: dba, webhook_configs: [{url_file: /url}]}]
+time_intervals: [{name: office, time_intervals: [{weekdays: ['monday:friday']}]}]`)
+
+	_, _, stderr := runCommand(t, "check", "config", site)
+	contains(t, stderr, []string{"routes.yml:2:10: warning: this route would keep a page", "outside the hours"}, nil)
+
+	dir := t.TempDir()
+	code, stdout, stderr := runCommand(t, "render", "alertmanager", "--out="+dir, site)
+	if code != 1 || stdout != "" || len(filesIn(t, dir)) > 0 {
+		t.Errorf("exit code %d and %d files:\n%s", code, len(filesIn(t, dir)), stdout)
+	}
+	contains(t, stderr, []string{"some pages would reach nobody"}, nil)
+
+	_, _, stderr = runCommand(t, "render", "all", "--out="+dir, site)
+	contains(t, stderr, []string{"there is no alertmanager.yml"}, nil)
+
+	write(t, filepath.Join(dir, "alertmanager", "alertmanager.yml"), "in use")
+	_, _, stderr = runCommand(t, "render", "all", "--out="+dir, site)
+	contains(t, stderr+rendered{dir: dir}.read(t, "alertmanager/alertmanager.yml"), []string{"alertmanager.yml is out of date", "in use"}, nil)
+}
+
+func TestAdditionsThatWouldUndoANestedDiscardAreRefused(t *testing.T) {
+	site := routedSite(t, "routes: [{receiver: console, routes: [{matchers: [env = test], receiver: nobody}]}]")
+	code, _, stderr := runCommand(t, "render", "all", "--out="+t.TempDir(), site)
+	if code != 1 || !strings.Contains(stderr, "move that one to the top level") {
+		t.Errorf("exit code %d:\n%s", code, stderr)
+	}
+}
+
+func TestHelperAlertsNeedAChannelByDefault(t *testing.T) {
+	dir := t.TempDir()
+	write(t, filepath.Join(dir, "channel.yml"), "receivers: [{name: slack, webhook_configs: [{url_file: /url}]}]")
+	write(t, filepath.Join(dir, "route.yml"), "routes: [{receiver: dba}]\nreceivers: [{name: dba, webhook_configs: [{url_file: /url}]}]")
+
+	for alerts, want := range map[string][2]bool{
+		"":                              {false, false},
+		"watchdog_url_file: /watchdog":  {false, true},
+		"custom_routes_file: route.yml": {false, false},
+
+		"slack: {enabled: true, webhook_url_file: /slack}":       {true, true},
+		"custom_routes_file: channel.yml, watchdog_url_file: /w": {true, true},
+	} {
+		write(t, filepath.Join(dir, "monitor.yml"), "alerts: {"+alerts+"}")
+		_, text, _ := runCommand(t, "render", "rules", "--config.file="+filepath.Join(dir, "monitor.yml"))
+		if got := [2]bool{strings.Contains(text, "alert: EtcdFaultKnown"), strings.Contains(text, "alert: EtcdMonitorWatchdog")}; got != want {
+			t.Errorf("{%s}: the rules have the helpers and the watchdog: %v, want %v", alerts, got, want)
+		}
+	}
 }
 
 func TestReplacedWebhookKeepsTheWatchdog(t *testing.T) {

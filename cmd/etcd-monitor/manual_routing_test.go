@@ -40,6 +40,10 @@ type amRoute struct {
 	Wait     string     `yaml:"group_wait,omitempty"`
 	Repeat   string     `yaml:"repeat_interval,omitempty"`
 	Routes   []*amRoute `yaml:"routes,omitempty"`
+
+	Match  map[string]string `yaml:"match,omitempty"`
+	Active []string          `yaml:"active_time_intervals,omitempty"`
+	Muted  []string          `yaml:"mute_time_intervals,omitempty"`
 }
 
 // TestManualNotificationTableMatchesRoutes compares the table in notifications.md with the routes that amtool

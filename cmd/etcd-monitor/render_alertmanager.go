@@ -59,7 +59,14 @@ func (r *renderAlertmanager) run(ctx context.Context, stdout, stderr io.Writer) 
 	if err != nil {
 		return err
 	}
-	d, err := alertmanagerConfig(stderr, c, exporter, secretsDir, false)
+	routes, err := explainCustomRoutes(c, false)
+	if err != nil {
+		return err
+	}
+	d, err := alertmanagerConfig(stderr, c, exporter, secretsDir, routes)
+	if routes.LosesPages() {
+		return errors.New(noFallback(c))
+	}
 	if err != nil {
 		return err
 	}
@@ -104,9 +111,10 @@ func secretsPath(flagValue, out string) (string, error) {
 }
 
 // alertmanagerConfig generates the Alertmanager configuration, and says which alerts would page
-// unexpectedly, or notify nobody. besideOwnRoutes is true if an existing Alertmanager's routes replace the channels.
-func alertmanagerConfig(stderr io.Writer, c *config.File, exporter *url.URL, secretsDir string, besideOwnRoutes bool) (*rules.Delivery, error) {
-	d, err := rules.Alertmanager(c.Alerts(), rules.DeliveryOptions{ConsoleURL: exporter.String(), SecretsDir: secretsDir, Site: c.Prometheus()})
+// unexpectedly, or notify nobody.
+func alertmanagerConfig(stderr io.Writer, c *config.File, exporter *url.URL, secretsDir string, routes promcheck.CustomRoutesReport) (*rules.Delivery, error) {
+	options := rules.DeliveryOptions{ConsoleURL: exporter.String(), SecretsDir: secretsDir, Site: c.Prometheus(), Gaps: routes.Gaps}
+	d, err := rules.Alertmanager(c.Alerts(), options)
 	if errors.Is(err, rules.ErrSecrets) {
 		return nil, fmt.Errorf("%w; use --out=DIR", err)
 	}
@@ -116,7 +124,6 @@ func alertmanagerConfig(stderr io.Writer, c *config.File, exporter *url.URL, sec
 			"because they are named after their job: list that name too\n", c.Prometheus().Label())
 	}
 
-	routes := explainCustomRoutes(c, besideOwnRoutes)
 	for _, note := range routes.Notes {
 		fmt.Fprintf(stderr, "etcd-monitor: %s\n", note)
 	}
@@ -150,7 +157,7 @@ func warnIfWebhookTokenMissing(stderr io.Writer, c *config.File, exporter *url.U
 		"set alertmanager.webhook_token_file, or set alerts.console.enabled to false\n", cli.WarningPrefix)
 }
 
-// unroutedSeverities returns the severities that have no configured route and whose alerts therefore notify nobody.
+// unroutedSeverities returns the lesser severities that have no configured route and whose alerts therefore notify nobody.
 // It returns nil unless PagerDuty or custom routes are configured, which is a sign that the user expects notifications.
 func unroutedSeverities(c *config.File, custom promcheck.CustomRoutesReport) []string {
 	alerts := c.Alerts()
@@ -159,7 +166,7 @@ func unroutedSeverities(c *config.File, custom promcheck.CustomRoutesReport) []s
 	}
 
 	var unrouted []string
-	for _, severity := range config.Severities {
+	for _, severity := range []string{"warning", "info"} {
 		hasRoute := slices.ContainsFunc(c.Values(), func(v config.Value) bool { return v.Key == "alerts.routes."+severity })
 		onlyLogged := slices.Equal(alerts.Routes[severity], []string{"console"}) && alerts.UsesBundledReceiver("console")
 		if (onlyLogged || alerts.CatchAll() == "") && !hasRoute && !custom.Delivers(severity) {

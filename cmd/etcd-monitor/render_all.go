@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -57,6 +58,9 @@ func (r *renderAll) run(ctx context.Context, stdout, stderr io.Writer) error {
 		return err
 	}
 
+	if b.OnlyAdditions {
+		explainMissingConfig(stderr, b)
+	}
 	if b.Config.ExternalURL() == nil {
 		fmt.Fprintf(stderr, "%sPrometheus and Alertmanager will look for etcd-monitor at %s: "+
 			"set api.external_url or --web.external-url if this address is wrong\n", cli.WarningPrefix, b.Exporter)
@@ -97,8 +101,24 @@ func (r *renderAll) bundle(ctx context.Context, stderr io.Writer) (b bundle.Bund
 	if b.Exporter, err = exporterURL(b.Config); err != nil {
 		return b, err
 	}
-	b.Delivery, err = alertmanagerConfig(stderr, b.Config, b.Exporter, secretsDir, !b.HasChannels())
+	routes, err := explainCustomRoutes(b.Config, !b.HasChannels())
+	if err != nil {
+		return b, err
+	}
+	b.OnlyAdditions = routes.LosesPages()
+	b.Delivery, err = alertmanagerConfig(stderr, b.Config, b.Exporter, secretsDir, routes)
 	return b, err
+}
+
+// explainMissingConfig says why alertmanager.yml was not written. An earlier one stays, because an Alertmanager that
+// uses it would not start without it.
+func explainMissingConfig(stderr io.Writer, b bundle.Bundle) {
+	file := b.Path(bundle.AlertmanagerConfig)
+	if _, err := os.Stat(file); err == nil {
+		fmt.Fprintf(stderr, "%s%s is out of date, so delete it if you use the additions. It was not replaced, because %s\n", cli.WarningPrefix, file, noFallback(b.Config))
+		return
+	}
+	fmt.Fprintf(stderr, "etcd-monitor: there is no alertmanager.yml for a new Alertmanager, because %s\n", noFallback(b.Config))
 }
 
 // checkCommand returns a "check prometheus" command line with the same settings as this command.

@@ -63,7 +63,7 @@ func (r rendered) existingAlertmanager(t *testing.T) string {
 	t.Helper()
 	all := mappingOf(t, r.read(t, "alertmanager/additions.yml"))
 	route := all["route"].(map[string]any)
-	route["receiver"] = "slack"
+	route["receiver"], route["group_by"] = "slack", []string{"..."}
 	route["routes"] = append(route["routes"].([]any), mappingOf(t, `{matchers: [severity=critical], receiver: pagerduty}`))
 	all["receivers"] = append(all["receivers"].([]any), mappingOf(t, `{name: slack, webhook_configs: [{url: "http://127.0.0.1:1"}]}`),
 		mappingOf(t, `{name: pagerduty, webhook_configs: [{url: "http://127.0.0.1:1"}]}`))
@@ -129,7 +129,7 @@ prometheus: {cluster_label: etcd, keep_labels: [cluster, team], etcd_selector: j
 func TestRenderAllKeepsRoutingOfUnrelatedAlerts(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
-	own := renderSite(t, "{}")
+	own := renderSite(t, "prometheus: {helper_alerts: true}")
 	ours := renderSite(t, `alerts:
   slack: {enabled: true, webhook_url: "https://slack.example.com/hook"}
   email: {enabled: true, smtp_server: mail.example.com, from: a@example.com, to: [b@example.com], username: a, password: b, require_tls: false}`)

@@ -102,7 +102,7 @@ func TestDefaultRulesDoNotCollideAcrossTwoSites(t *testing.T) {
 func TestAlertsOfTwoSitesStaySeparate(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
-	const section = "prometheus: {cluster_label: etcd, keep_labels: [cluster, team], etcd_selector: job='etcd'}\n"
+	const section = "prometheus: {cluster_label: etcd, keep_labels: [cluster, team], etcd_selector: job='etcd', helper_alerts: true}\n"
 	hub := fleetPrometheus(t, "{}")
 	am := alerttest.Run(t, buildtest.Tool(t, "alertmanager"), renderSite(t, section).existingAlertmanager(t))
 

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -138,7 +139,8 @@ func (a Alerts) Enabled(channel string) bool {
 
 // CatchAll returns the channel for alerts that have no other, or "" if no channel is enabled.
 func (a Alerts) CatchAll() string {
-	return lists.First([]string{"slack", "email", "webhook", "pagerduty", "console"}, a.Enabled)
+	preferred := []string{"slack", "email", "webhook", "pagerduty", "console"}
+	return cmp.Or(lists.First(preferred, a.Notifies), lists.First(preferred, a.Enabled))
 }
 
 // MaxAlertHistory returns the number of alert state changes to keep in memory.

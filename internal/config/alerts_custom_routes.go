@@ -15,6 +15,8 @@ type CustomRoutes struct {
 	Top *yaml.Node
 	// Defined has the names of the file's receivers, and Used those of the receivers that its routes lead to.
 	Defined, Used []string
+	// Empty has the names of the receivers that have no integration.
+	Empty []string
 	// Secrets lists the secrets that stand in the file itself.
 	Secrets []InlineSecret
 }
@@ -55,13 +57,14 @@ func (a Alerts) UsesBundledReceiver(channel string) bool {
 	return a.Enabled(channel) && !slices.Contains(a.customRoutes.Defined, channel)
 }
 
-// HasChannels reports whether a notification channel is configured. The bundled console does not count, because it
-// is on by default and notifies nobody.
-func (a Alerts) HasChannels() bool {
-	return slices.ContainsFunc(Channels, func(channel string) bool {
-		return a.Enabled(channel) && (channel != "console" || !a.UsesBundledReceiver(channel))
-	})
+// Notifies reports whether a channel reaches a person. The bundled console does not: it only writes a log.
+func (a Alerts) Notifies(channel string) bool {
+	isLog := channel == "console" && a.UsesBundledReceiver(channel)
+	return a.Enabled(channel) && !isLog && !slices.Contains(a.customRoutes.Empty, channel)
 }
+
+// HasChannels reports whether a channel reaches a person.
+func (a Alerts) HasChannels() bool { return slices.ContainsFunc(Channels, a.Notifies) }
 
 // channelsAreKnown is false until the custom routes have been read, because their receivers can enable channels.
 func (d *document) channelsAreKnown() bool {

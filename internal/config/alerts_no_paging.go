@@ -9,13 +9,22 @@ import (
 
 const noPagingKey = "alerts.no_paging"
 
-// ChannelsFor returns the channels that receive the alerts of a severity: those of its route, or else the
-// catch-all channel.
+// ChannelsFor returns the channels that receive the alerts of a severity: those of its route, and the catch-all
+// channel if that needs it.
 func (a Alerts) ChannelsFor(severity string) []string {
-	if len(a.Routes[severity]) == 0 && a.CatchAll() != "" {
-		return []string{a.CatchAll()}
+	channels := slices.Clone(a.Routes[severity])
+	if a.needsCatchAll(severity) {
+		return append(channels, a.CatchAll())
 	}
-	return slices.Clone(a.Routes[severity])
+	return channels
+}
+
+// needsCatchAll reports whether a severity has no channel or, for pages, none of those that reach a person.
+func (a Alerts) needsCatchAll(severity string) bool {
+	if severity == "critical" && a.HasChannels() {
+		return !slices.ContainsFunc(a.Routes[severity], a.Notifies)
+	}
+	return len(a.Routes[severity]) == 0 && a.CatchAll() != ""
 }
 
 // NoPagingChannelsFor is like ChannelsFor, but for the clusters in NoPaging. It never returns PagerDuty. Critical
@@ -39,7 +48,7 @@ func (d *document) checkNoPaging(a Alerts) {
 	channels := a.NoPagingChannelsFor("critical")
 
 	// The console is on by default, so it replaces a page only if the user has chosen it.
-	loggedByDefault := slices.Equal(channels, []string{"console"}) && !d.isExplicit("alerts.routes.warning")
+	loggedByDefault := !slices.ContainsFunc(channels, a.Notifies) && !d.isExplicit("alerts.routes.warning")
 	if len(channels) == 0 || a.Enabled("pagerduty") && loggedByDefault {
 		d.fail(d.settings[noPagingKey].origin, noPagingKey, "leaves no channel for the critical alerts of these clusters: "+
 			"send warnings to Slack, email or the webhook, or set alerts.routes.warning to [console] to only log them")

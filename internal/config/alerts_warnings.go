@@ -42,8 +42,14 @@ func (d *document) warnEmptyRoutes(a Alerts) {
 	for _, severity := range Severities {
 		path := "alerts.routes." + severity
 		surprising := d.isExplicit(path) || fallback == "pagerduty"
-		if len(a.Routes[severity]) == 0 && surprising {
-			at := cmp.Or(d.settings[path].origin, d.settings["alerts.pagerduty.enabled"].origin)
+		if !a.needsCatchAll(severity) || !surprising {
+			continue
+		}
+
+		at := cmp.Or(d.settings[path].origin, d.settings["alerts.pagerduty.enabled"].origin)
+		if severity == "critical" {
+			d.warnNoEffect(at, path, "has no channel that reaches a person, so pages go to %s", fallback)
+		} else {
 			d.warnNoEffect(at, path, "has no channel, so alerts of severity %s go to %s: to only log them, route them to console", severity, fallback)
 		}
 	}

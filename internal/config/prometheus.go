@@ -37,7 +37,8 @@ var prometheusKeys = []key{
 			"By default, every target that exposes etcd metrics is selected.",
 	},
 	{
-		path: helperAlertsKey, kind: kindWord, def: "true", check: oneOf("true", "false", "watchdog"), flag: "prometheus.helper-alerts",
+		path: helperAlertsKey, kind: kindWord, check: oneOf("true", "false", "watchdog"), flag: "prometheus.helper-alerts",
+		derivedDefault: "true if a channel is configured, otherwise false",
 		doc: "Whether rendered rules include the alerts with severity `none`, which Alertmanager must discard. " +
 			"With `false`, only the dead man's switch alert is kept, and only if the `alerts` section has a receiver for it. " +
 			"With `watchdog`, that alert is always kept so that you can route it yourself.",
@@ -131,8 +132,16 @@ func (f *File) Prometheus() promql.Site {
 }
 
 // HelperAlerts reports whether rendered rules include all helper alerts, which have severity "none" and are
-// not meant to notify anyone.
-func (f *File) HelperAlerts() bool { return get[string](f.c.doc, helperAlertsKey) == "true" }
+// not meant to notify anyone. By default they do with a channel, whose routes discard them.
+func (f *File) HelperAlerts() bool {
+	if f.HelperAlertsAreSet() {
+		return get[string](f.c.doc, helperAlertsKey) == "true"
+	}
+	return f.Alerts().HasChannels()
+}
+
+// HelperAlertsAreSet reports whether the user has chosen which helper alerts to include.
+func (f *File) HelperAlertsAreSet() bool { return f.c.doc.hasValue(helperAlertsKey) }
 
 // WatchdogHasReceiver reports whether the dead man's switch alert is delivered anywhere, either by the
 // rendered routes or by the user's own routes.

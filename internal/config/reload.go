@@ -47,7 +47,7 @@ func KeysNeedingRender(previous, next *File) []string {
 		return map[string]any{
 			"data_volume":   f.DataVolumes(), // The rules also contain these clusters' names and labels.
 			customRulesKey:  lists.MapNonNil(f.CustomRules(), CustomRule.String),
-			helperAlertsKey: f.c.doc.settings[helperAlertsKey].value,
+			helperAlertsKey: [2]bool{f.HelperAlerts(), f.HelperAlerts() || f.WatchdogHasReceiver()},
 			nativeLimitsKey: f.Prometheus().Limits,
 		}
 	}

@@ -48,6 +48,8 @@ const (
 	codeAlertsReachNobody        Code = "alerts_reach_nobody"
 	codeAlertsTurnedOff          Code = "alerts_turned_off"
 	codePagesMutedAtTimes        Code = "pages_muted_at_times"
+	codePagesDelayed             Code = "pages_delayed"
+	codePagesGrouped             Code = "pages_grouped"
 	codeTelegramDefaultMessage   Code = "telegram_default_message"
 	codeHelperAlertsSent         Code = "helper_alerts_sent"
 	codeWatchdogLost             Code = "watchdog_lost"

@@ -24,8 +24,16 @@ var pagingChannels = []string{"pagerduty", "opsgenie", "victorops", "pushover", 
 // CustomRoutesReport says what the routes in alerts.custom_routes_file do with the bundled alerts.
 type CustomRoutesReport struct {
 	Notes, Warnings []config.Warning
+	// Gaps is what the rendered routes need, so that every page reaches a person.
+	Gaps amrouting.Gaps
 
 	undelivered map[string]bool // by severity; nil if the routes were not tried
+}
+
+// LosesPages reports whether a complete configuration would keep pages from everybody, for lack of a fallback.
+func (r CustomRoutesReport) LosesPages() bool {
+	f := r.Gaps.Paging
+	return f.Receiver == "" && (f.IsLast || len(f.Stops) > 0)
 }
 
 // Delivers reports whether every alert of a severity is known to reach a person at all times.
@@ -45,6 +53,15 @@ type customRoute struct {
 	problems          map[string]string // messages by subject, so that clusters do not repeat them
 }
 
+func (r *customRoute) position() amrouting.Position {
+	return amrouting.Position{Line: r.origin.Line, Column: r.origin.Column}
+}
+
+// addProblem keeps the first message about a subject.
+func (r *customRoute) addProblem(subject, message string) {
+	r.problems[subject] = cmp.Or(r.problems[subject], message)
+}
+
 // routeTrial sends the bundled alerts through the custom routes.
 type routeTrial struct {
 	routing
@@ -57,8 +74,11 @@ type routeTrial struct {
 	channelsOf  map[string][]string
 	coverages   map[string]coverage
 	undelivered map[string]bool
+	gaps        amrouting.Gaps
 	now         time.Time
 	err         error
+	// timesErr says why a time interval could not be read. Such an interval counts as leaving a gap.
+	timesErr error
 }
 
 // ExplainCustomRoutes needs no server. If besideOwnRoutes is true, the alerts that pass the custom routes go on to
@@ -74,7 +94,7 @@ func ExplainCustomRoutes(c *config.File, besideOwnRoutes bool, now time.Time) (C
 		for _, severity := range severities {
 			tree := t.decode(amrouting.Leaves(c.Alerts(), string(severity), noPaging))
 			if besideOwnRoutes {
-				tree.Routes = append(filter(tree.Routes, route.isCustom), route{Receiver: ownRoutes})
+				tree = beforeOwnRoutes(tree)
 			}
 			bySeverity[severity] = tree
 		}
@@ -89,7 +109,14 @@ func ExplainCustomRoutes(c *config.File, besideOwnRoutes bool, now time.Time) (C
 			t.send(alerts, trees[noPaging])
 		}
 	}
+
+	t.findGaps(besideOwnRoutes)
 	return t.report(), t.err
+}
+
+// beforeOwnRoutes returns the tree with the routes of an existing Alertmanager in place of the channels.
+func beforeOwnRoutes(tree route) route {
+	return route{Routes: append(filter(tree.Routes, route.isCustom), route{Receiver: ownRoutes})}
 }
 
 func newRouteTrial(c *config.File, now time.Time) (*routeTrial, error) {
@@ -175,30 +202,15 @@ func (t *routeTrial) send(alerts []possibleAlert, trees map[cluster.Severity]rou
 		}
 	}
 
-	// Of the pages that can end at the same routes, one stands for all, unless a wildcard sets them apart.
-	judged := map[string]bool{}
-	for _, a := range alerts {
-		if a.severity() != cluster.Critical {
-			t.judgePagedWarning(a, alerts, ends)
-			continue
-		}
-
-		suspects := filter(ends[a.rule], route.isCustom)
-		key := fmt.Append(nil, filter(a.wildcardLabels, func(name string) bool { return slices.Contains(t.routed, name) }))
-		for _, end := range suspects {
-			key = fmt.Appendf(key, "%p", end.custom)
-		}
-		if !judged[string(key)] {
-			judged[string(key)] = true
-			t.judgePage(a, trees[cluster.Critical], suspects)
-		}
+	for _, a := range filter(alerts, func(a possibleAlert) bool { return a.severity() != cluster.Critical }) {
+		t.judgePagedWarning(a, alerts, ends)
 	}
 }
 
 // sendAsKnown records where an alert goes if it has only the labels that we know.
 func (t *routeTrial) sendAsKnown(a possibleAlert, tree route) {
 	var passed []*customRoute
-	ends := tree.walk("", func(r route) (matches, isSure bool) {
+	ends := tree.walk(route{}, func(r route) (matches, isSure bool) {
 		matches = matchAll(r.matchers(), a.labels)
 		if matches && r.isCustom() {
 			passed = append(passed, r.custom)
@@ -219,7 +231,7 @@ func (t *routeTrial) sendAsKnown(a possibleAlert, tree route) {
 
 // sendAsPossible returns all routes at which an alert can end, whatever the labels are that we cannot know.
 func sendAsPossible(a possibleAlert, tree route) []route {
-	return tree.walk("", func(r route) (matches, isSure bool) {
+	return tree.walk(route{}, func(r route) (matches, isSure bool) {
 		conditions := r.matchers()
 		if !a.canMatch(conditions) {
 			return false, true
@@ -237,8 +249,10 @@ func sendAsPossible(a possibleAlert, tree route) []route {
 	})
 }
 
+func (t *routeTrial) hasChannel(end route) bool { return len(t.channelsOf[end.Receiver]) > 0 }
+
 func (t *routeTrial) alwaysNotify(ends []route) bool {
-	ends = filter(ends, func(end route) bool { return len(t.channelsOf[end.Receiver]) > 0 })
+	ends = filter(ends, t.hasChannel)
 	if slices.ContainsFunc(ends, route.isAlwaysOpen) {
 		return true
 	}
@@ -246,34 +260,12 @@ func (t *routeTrial) alwaysNotify(ends []route) bool {
 	key := routesKey(ends)
 	if _, known := t.coverages[key]; !known {
 		when, err := t.openTimes(ends, t.now)
-		t.coverages[key], t.err = when, cmp.Or(t.err, err)
+		if err != nil {
+			when, t.timesErr = sometimes, err
+		}
+		t.coverages[key] = when
 	}
 	return t.coverages[key] == always
-}
-
-// judgePage finds the ends at which a page reaches nobody at some time. A label that we cannot know counts as
-// matching, but has one value where the suspect names it.
-func (t *routeTrial) judgePage(page possibleAlert, tree route, ends []route) {
-	const subject = ""
-
-	safe := map[string]bool{}
-	for _, suspect := range ends {
-		if suspect.custom.problems[subject] != "" || t.alwaysNotify([]route{suspect}) {
-			continue
-		}
-
-		a := page.assuming(suspect.custom.conditions)
-		key := a.labels.String()
-		if safe[key] {
-			continue
-		}
-
-		reached := tree.walk("", func(r route) (matches, isSure bool) { return a.canMatch(r.matchers()), true })
-		safe[key] = t.alwaysNotify(reached)
-		if !safe[key] && slices.ContainsFunc(reached, func(end route) bool { return end.custom == suspect.custom }) {
-			suspect.custom.problems[subject] = lostPageWarning(page, suspect, len(t.channelsOf[suspect.Receiver]) > 0)
-		}
-	}
 }
 
 // judgePagedWarning finds the custom routes that take a warning to a pager, which the alerts that mute it do not reach.
@@ -302,7 +294,16 @@ func (t *routeTrial) judgePagedWarning(warning possibleAlert, alerts []possibleA
 }
 
 func (t *routeTrial) report() CustomRoutesReport {
-	report := CustomRoutesReport{undelivered: t.undelivered}
+	report := CustomRoutesReport{Gaps: t.gaps, undelivered: t.undelivered}
+	file := config.Origin{Source: config.InFile, Name: t.alerts.config.CustomRoutesFile()}
+	if t.timesErr != nil {
+		report.Warnings = append(report.Warnings, config.Warning{Origin: file, Message: "cannot tell whether these routes cover all hours: " + t.timesErr.Error()})
+	}
+	if f := t.gaps.Paging; f.IsLast && f.Receiver != "" {
+		message := fmt.Sprintf("in the complete alertmanager.yml, the pages that no route delivers go to %q: to choose, end with a route for severity=\"critical\"", f.Receiver)
+		report.Notes = append(report.Notes, config.Warning{Origin: file, Message: message})
+	}
+
 	for _, r := range t.custom {
 		report.Notes = append(report.Notes, config.Warning{Origin: r.origin, Message: r.describe()})
 

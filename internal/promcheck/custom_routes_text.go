@@ -57,13 +57,24 @@ func (t *routeTrial) whyNoMatch(r *customRoute) string {
 	return "an earlier route without `continue: true` takes them, or alerts.no_paging keeps them from it"
 }
 
-func lostPageWarning(page possibleAlert, end route, hasChannel bool) string {
-	why := "at some times, because it has time intervals"
-	if !hasChannel {
-		why = fmt.Sprintf("because the receiver %q notifies nobody", end.Receiver)
+func discardWarning(page possibleAlert, receiver string) string {
+	return fmt.Sprintf(`this route can keep a page such as %s from everybody, because the receiver %q notifies nobody: if you do not mean that, match severity="warning"`,
+		page.rule.Alert, receiver)
+}
+
+func lostPageText(page lostPage) string {
+	text := "this route would keep a page such as " + page.rule.Alert + " from everybody"
+	if slices.ContainsFunc(page.ends, func(end route) bool { return !end.isAlwaysOpen() }) {
+		text += " outside the hours of its time intervals"
 	}
-	return fmt.Sprintf(`this route can keep a page such as %s from everybody, %s: match severity="warning", or let it continue to a channel that notifies`,
-		page.rule.Alert, why)
+	return text
+}
+
+func fallbackWarning(page lostPage, receiver string) string {
+	if receiver == "" {
+		return lostPageText(page) + ", so no complete alertmanager.yml can be written"
+	}
+	return fmt.Sprintf("%s, so such a page goes to %q instead", lostPageText(page), receiver)
 }
 
 func mutedWarning(r *rule, pager string, sources []string) string {

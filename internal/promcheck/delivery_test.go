@@ -159,6 +159,34 @@ func TestJudgeRoutes(t *testing.T) {
 	})
 }
 
+func TestJudgeGrouping(t *testing.T) {
+	const delayed, grouped, page = "pages_delayed", "pages_grouped", "{matchers: [severity=critical], "
+	const prompt = "group_by: [alertname, cluster], group_wait: 0s, group_interval: 1m"
+	below := func(root, routes string) func(*facts) {
+		return func(f *facts) {
+			f.route("{receiver: pager, " + root + ", routes: [{receiver: nobody, matchers: [severity=none]}, " + routes + "]}" + someTimes)
+		}
+	}
+
+	judgeAll(t, []judgeCase{
+		{name: "a long interval", codes: delayed, says: `"pager" (group_interval: 2h)`, change: routedFirst(page + "group_interval: 2h}")},
+		{name: "an inherited wait", codes: delayed, says: "group_wait: 10m", change: below("group_wait: 10m", page+"}")},
+		{name: "one group", codes: grouped, says: "group_by: []", change: routedFirst(page + "group_by: []}")},
+		{name: "by namespace", codes: grouped, says: "group_by: [namespace]", change: below("group_by: [namespace]", page+"}")},
+		{name: "two clusters by name", codes: grouped, change: inTurn(addBilling, routedFirst(page+"group_by: [alertname]}"))},
+		{
+			name: "only the night shift is slow", codes: delayed,
+			change: routedFirst(page + "mute_time_intervals: [night], continue: true}, " + page + "active_time_intervals: [night], group_wait: 1h}"),
+		},
+
+		{name: "one cluster by name", change: routedFirst(page + "group_by: [alertname]}")},
+		{name: "by all labels", change: inTurn(addBilling, routedFirst(page+"group_by: ['...']}"))},
+		{name: "a route for one page", change: routedFirst("{matchers: [alertname=EtcdQuorumLost], group_by: []}")},
+		{name: "only warnings are slow", change: below("group_by: [], group_wait: 1h, group_interval: 2h", page+prompt+"}")},
+		{name: "a slow copy", change: routedFirst(page + "group_by: [], group_wait: 1h, continue: true}, " + page + prompt + "}")},
+	})
+}
+
 func TestAlertOfAnotherClusterDoesNotCountAsArrived(t *testing.T) {
 	arrives := func(cluster string) func(*facts) {
 		return func(f *facts) {

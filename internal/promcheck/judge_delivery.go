@@ -44,6 +44,7 @@ func (j *judgement) judgeDelivery() {
 		}
 		j.judgeIdenticalAlerts()
 		j.judgeRoutes()
+		j.judgeGrouping()
 		j.judgeTurnedOff()
 		j.judgeTelegram()
 		j.judgeHelperAlerts()
@@ -153,7 +154,7 @@ func (j *judgement) routesFor(a possibleAlert) []route {
 	if a.dropped {
 		return nil
 	}
-	return j.routing.value.Route.matchingRoutes(a.labels, "")
+	return j.routing.value.Route.matchingRoutes(a.labels)
 }
 
 // routesKey returns a map key that is equal for routes with the same receivers and time intervals.
@@ -234,7 +235,7 @@ func (j *judgement) judgeHelperAlerts() {
 			continue
 		}
 
-		advice := "Render the rules with `prometheus.helper_alerts: false`, or route these alerts to a receiver without channels. " +
+		advice := "Route these alerts to a receiver without channels, or render the rules with `prometheus.helper_alerts: false`. " +
 			"If you use " + rules.WatchdogAlert + ", give it a dedicated route, and discard it in any routes that follow a `continue`."
 		j.addFinding(Finding{
 			Code: codeHelperAlertsSent, Severity: cluster.Warning, Advice: advice,

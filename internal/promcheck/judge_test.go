@@ -97,6 +97,9 @@ func (f *facts) scrapeExporterSeparately() {
 func (f *facts) route(tree string) {
 	f.routing = new(answerOf(parseRouting("receivers: [{name: nobody}, {name: pager, slack_configs: [{}]}]\nroute: " + tree)))
 	f.routing.value.Inhibitions = f.inhibitions
+	if root := f.routing.value.Route; root != nil && root.GroupBy == nil {
+		root.GroupBy = append(f.site.Identity(), "alertname")
+	}
 }
 
 func (f *facts) alerting(section string) {

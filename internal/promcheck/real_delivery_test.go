@@ -181,7 +181,7 @@ func testTimesAndSilences(t *testing.T) {
 
 	for name := range times {
 		alert := labels{"alertname": name}
-		when, err := f.routing.value.coverage(f.routing.value.Route.matchingRoutes(alert, ""), f.now)
+		when, err := f.routing.value.coverage(f.routing.value.Route.matchingRoutes(alert), f.now)
 		etcdtest.OK(t, err)
 
 		alertmanager.Post(alerttest.Alert{Labels: alert})

@@ -107,7 +107,7 @@ func testWired(t *testing.T, exporter, members string) {
 	var routes map[string]any
 	etcdtest.OK(t, parseYAML(string(delivery.Config), &routes))
 	etcdtest.OK(t, parseYAML(`
-route: {receiver: nobody, routes: [{receiver: pager, matchers: [site=eu, severity=~critical|warning, relabelled=yes]}]}
+route: {receiver: nobody, group_by: ["..."], routes: [{receiver: pager, matchers: [site=eu, severity=~critical|warning, relabelled=yes]}]}
 receivers: [{name: nobody}, {name: pager, webhook_configs: [{url: "`+sink.URL+`"}]}]`, &routes))
 	alertmanager := alerttest.Run(t, buildtest.Tool(t, "alertmanager"), yamlFile(t, routes))
 
@@ -140,7 +140,7 @@ scrape_configs:
 		t.Errorf("%s, with the routes %+v", r.Health, r.Routes)
 	}
 
-	plain := `{route: {receiver: all}, receivers: [{name: all, webhook_configs: [{url: "` + sink.URL + `"}]}]}`
+	plain := `{route: {receiver: all, group_by: ["..."]}, receivers: [{name: all, webhook_configs: [{url: "` + sink.URL + `"}]}]}`
 	for text, want := range map[string]string{plain: "", releasedFile(t, "1.1.0"): "inhibitions_mute_pages"} {
 		// The receivers of the released file are replaced, and only its inhibition rules are left.
 		var file map[string]any
@@ -300,7 +300,7 @@ func TestRouteMatchingAgreesWithAlertmanager(t *testing.T) {
 		t.Fatalf("%d of %d alerts have arrived", len(routed), len(sent))
 	}
 	for _, alert := range routed {
-		got := routes.receivers(routes.Route.matchingRoutes(alert.Labels, ""))
+		got := routes.receivers(routes.Route.matchingRoutes(alert.Labels))
 		if !slices.EqualFunc(got, alert.Receivers, func(a Receiver, b struct{ Name string }) bool { return a.Name == b.Name }) {
 			t.Errorf("%v: %v, but Alertmanager has %v", alert.Labels, got, alert.Receivers)
 		}

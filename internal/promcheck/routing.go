@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"log/slog"
-	"reflect"
 	"slices"
 	"strings"
 
 	"github.com/prometheus/alertmanager/matcher/compat"
 	match "github.com/prometheus/alertmanager/pkg/labels"
+	"github.com/prometheus/common/model"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/rules"
@@ -42,6 +42,11 @@ type route struct {
 	Active   []string       `yaml:"active_time_intervals"`
 	Routes   []route
 
+	GroupBy       []string        `yaml:"group_by"`
+	GroupWait     *model.Duration `yaml:"group_wait"`
+	GroupInterval *model.Duration `yaml:"group_interval"`
+
+	self   *route       // the original of a route that walk has returned; nil for the root
 	custom *customRoute // nil unless the route was read from alerts.custom_routes_file
 }
 
@@ -99,12 +104,12 @@ func (r routing) dependsOn(end route, alert labels, names ...string) bool {
 	for _, name := range names {
 		other[name] = unmatchedValue
 	}
-	return !slices.ContainsFunc(r.Route.matchingRoutes(other, ""), func(usual route) bool { return reflect.DeepEqual(usual, end) })
+	return !slices.ContainsFunc(r.Route.matchingRoutes(other), func(usual route) bool { return usual.self == end.self })
 }
 
 // isRoutedByLabel reports whether an alert is routed to a notification channel because of its value for the named label.
 func (r routing) isRoutedByLabel(alert labels, name string) bool {
-	return slices.ContainsFunc(r.Route.matchingRoutes(alert, ""), func(end route) bool { return r.notifies(end) && r.dependsOn(end, alert, name) })
+	return slices.ContainsFunc(r.Route.matchingRoutes(alert), func(end route) bool { return r.notifies(end) && r.dependsOn(end, alert, name) })
 }
 
 // isWatchdogRoute reports whether a route is intended for the watchdog alert. Such a route either matches the
@@ -125,26 +130,32 @@ func (r routing) hasWatchdogRoute(tree route) bool {
 	return slices.ContainsFunc(tree.matchers(), names) && r.notifies(tree) || slices.ContainsFunc(tree.Routes, below)
 }
 
-// matchingRoutes returns the deepest routes that match an alert. Each has its own or its inherited receiver filled in.
-func (r route) matchingRoutes(alert labels, inherited string) []route {
+// matchingRoutes returns the deepest routes that match an alert. Each has the settings that it inherits filled in.
+func (r route) matchingRoutes(alert labels) []route {
 	test := func(r route) (matches, isSure bool) { return matchAll(r.matchers(), alert), true }
 	if matches, _ := test(r); !matches {
 		return nil
 	}
-	return r.walk(inherited, test)
+	return r.walk(route{}, test)
 }
 
 // walk returns the deepest routes below a matching one that pass the test. It is the only model of Route.Match in
 // Alertmanager's dispatch package. A route that is not sure to match does not hide the following ones.
-func (r route) walk(inherited string, test func(route) (matches, isSure bool)) (ends []route) {
-	r.Receiver = cmp.Or(r.Receiver, inherited)
-	for _, child := range r.Routes {
+func (r route) walk(parent route, test func(route) (matches, isSure bool)) (ends []route) {
+	r.Receiver = cmp.Or(r.Receiver, parent.Receiver)
+	r.GroupWait, r.GroupInterval = cmp.Or(r.GroupWait, parent.GroupWait), cmp.Or(r.GroupInterval, parent.GroupInterval)
+	if r.GroupBy == nil {
+		r.GroupBy = parent.GroupBy
+	}
+
+	for i, child := range r.Routes {
 		matches, isSure := test(child)
 		if !matches {
 			continue
 		}
 
-		ends = append(ends, child.walk(r.Receiver, test)...)
+		child.self = &r.Routes[i]
+		ends = append(ends, child.walk(r, test)...)
 		if isSure && !child.Continue {
 			break
 		}

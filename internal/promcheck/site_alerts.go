@@ -48,7 +48,18 @@ func (s siteAlerts) of(c config.Cluster) (all []possibleAlert) {
 	return all
 }
 
-// alert returns the alert that a rule raises for series with the given labels. Those that cannot be known are wildcards.
+// pagesOfAnyCluster returns the pages, with wildcards for the labels that depend on the cluster.
+func (s siteAlerts) pagesOfAnyCluster() (all []possibleAlert) {
+	for _, set := range s.sets {
+		for _, r := range filter(set.writers[alertsMetric], (*rule).isCritical) {
+			all = append(all, s.alert(set.ruleSet, r, nil))
+		}
+	}
+	return all
+}
+
+// alert returns the alert that a rule raises for series with the given labels, or for any series if those are nil.
+// The labels that cannot be known are wildcards.
 func (s siteAlerts) alert(set *ruleSet, r *rule, series labels) possibleAlert {
 	a := possibleAlert{rule: r, labels: maps.Clone(r.fixedLabels)}
 	for _, name := range s.read {
@@ -63,7 +74,7 @@ func (s siteAlerts) alert(set *ruleSet, r *rule, series labels) possibleAlert {
 			isKnown = !strings.Contains(fixed, "{{")
 		case namesCluster || isOfClusters:
 			if set.canHaveLabel(r, name) {
-				a.labels[name] = series[name]
+				a.labels[name], isKnown = series[name], series != nil
 			}
 		case slices.Contains(faultLabels, name):
 			isKnown = !set.canHaveLabel(r, name)
@@ -83,18 +94,4 @@ func (s siteAlerts) alert(set *ruleSet, r *rule, series labels) possibleAlert {
 func (s siteAlerts) isDropped(name string) bool {
 	isOurs := slices.Contains([]string{"severity", "origin", "kind", "type"}, name)
 	return s.ofClusters[name] != "" && !isOurs && !slices.Contains(s.config.Prometheus().Keep, name)
-}
-
-// assuming returns the alert with values for its wildcards that satisfy the conditions, where one is obvious.
-func (a possibleAlert) assuming(conditions matchers) possibleAlert {
-	a.labels, a.wildcardLabels = maps.Clone(a.labels), slices.Clone(a.wildcardLabels)
-	for _, m := range conditions {
-		values := append(strings.Split(m.Value, "|"), unmatchedValue)
-		wildcard, value := slices.Index(a.wildcardLabels, m.Name), slices.IndexFunc(values, m.Matches)
-		if wildcard >= 0 && value >= 0 {
-			a.labels[m.Name] = values[value]
-			a.wildcardLabels = slices.Delete(a.wildcardLabels, wildcard, wildcard+1)
-		}
-	}
-	return a
 }

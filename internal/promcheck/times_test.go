@@ -41,7 +41,7 @@ func TestCoverageOfRandomTreesAgreesWithAlertmanager(t *testing.T) {
 		r, err := parseRouting(text + "receivers: [{name: nobody}, {name: pager, slack_configs: [{}]}]")
 		etcdtest.OK(t, err)
 
-		ends := r.Route.matchingRoutes(labels{"a": "x"}, "")
+		ends := r.Route.matchingRoutes(labels{"a": "x"})
 		got, err := r.coverage(ends, now)
 		etcdtest.OK(t, err)
 		if want := coverageByIntervener(t, r, ends, now); got != want {

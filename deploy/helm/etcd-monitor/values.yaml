@@ -30,8 +30,6 @@ tls:
 # Running pods apply changes within two minutes, or log that a key needs a restart. The rules,
 # routes and dashboards of this chart follow the section prometheus, as in
 #   prometheus: {cluster_label: etcd_cluster, keep_labels: [team]}
-# If your own routes deliver the alerts, leave out those of severity none:
-#   prometheus: {helper_alerts: false}
 # To turn off, delay or relabel one alert:
 #   prometheus: {custom_rules: {EtcdPeerRoundTripSlow: {enabled: false}}}
 config: {}
@@ -186,9 +184,9 @@ alertmanager:
   # of each severity, in the operator's format:
   #   critical: {pagerdutyConfigs: [{routingKey: {name: pagerduty, key: key}}]}
   #   warning: {slackConfigs: [{channel: "#etcd", apiURL: {name: slack, key: url}}]}
-  # "watchdog" is for the dead man's switch. Severities without a receiver are not
-  # delivered. The routes follow dedup_window, repeat_interval and no_paging in
-  # config.alerts, but not its channels.
+  # "watchdog" is for the dead man's switch. Without "critical", pages go to "warning"
+  # or else "info". Other severities without a receiver are not delivered. The routes
+  # follow dedup_window, repeat_interval and no_paging in config.alerts, but not its channels.
   receivers: {}
   # Give the slackConfigs of these receivers a message with the cause, a command and links,
   # and send resolutions. Fields that you set yourself are kept.

@@ -38,12 +38,15 @@ func (c *routesChecker) checkOwnReceivers() {
 	for i, receiver := range yamlnode.Items(yamlnode.Get(c.Top, "receivers")) {
 		path, name := yamlnode.IndexPath("receivers", i), yamlnode.Text(receiver, "name")
 		c.Defined = append(c.Defined, name)
+		if !hasIntegration(receiver) {
+			c.Empty = append(c.Empty, name)
+		}
 
 		switch {
 		case name == "nobody" || name == "watchdog":
 			c.addProblem(receiver, path, "the receiver %s cannot be replaced, because the helper alerts depend on it: choose another name", name)
 		case slices.Contains(config.Channels, name) && !hasIntegration(receiver):
-			c.suspects.addProblem(receiver, path, "replaces the channel %s, but has no integration, so the pages and warnings for it reach nobody", name)
+			c.suspects.addProblem(receiver, path, "replaces the channel %s, but has no integration, so it notifies nobody", name)
 		case name == "webhook" && c.alerts.WatchdogFile == "" && yamlnode.Get(receiver, "webhook_configs") == nil:
 			c.suspects.addProblem(receiver, path, "also gets EtcdMonitorWatchdog every five minutes: set alerts.watchdog_url_file, or replace another channel")
 		}

@@ -24,7 +24,8 @@ func (d *Delivery) CustomAdditions(a config.Alerts, templates string, hasHelpers
 	if hasHelpers {
 		routes = append(routes, discardHelpers())
 	}
-	routes = append(routes, confinedRoutes(a, yamlnode.Get(yamlnode.Get(top, "route"), "group_by"))...)
+	custom := d.gaps.releasePages(customList(a, "routes"))
+	routes = append(routes, confinedRoutes(custom, yamlnode.Get(yamlnode.Get(top, "route"), "group_by"))...)
 
 	for _, receiver := range yamlnode.Items(yamlnode.Get(top, "receivers")) {
 		name := yamlnode.Text(receiver, "name")
@@ -38,9 +39,8 @@ func (d *Delivery) CustomAdditions(a config.Alerts, templates string, hasHelpers
 
 // confinedRoutes returns the custom routes as siblings of the site's own, limited to the bundled alerts. A common
 // parent would take the alerts that match none of them, and would decide for all of them whether to continue.
-func confinedRoutes(a config.Alerts, groupBy *yaml.Node) []*yaml.Node {
+func confinedRoutes(routes []*yaml.Node, groupBy *yaml.Node) []*yaml.Node {
 	var defaults []*yaml.Node
-	routes := customList(a, "routes")
 	for _, route := range routes {
 		conditions := append(slices.Clone(bundledAlertMatchers), `severity != "none"`)
 		own := yamlnode.Items(yamlnode.Get(route, "matchers"))

@@ -86,14 +86,22 @@ func (r *renderer) leaves(channels []string) []*yaml.Node {
 	return append(customList(r.alerts, "routes"), channelRoutes(channels)...)
 }
 
+// severityLeaves returns the leaves of a severity's route.
+func (r *renderer) severityLeaves(severity string) []*yaml.Node {
+	if severity == "critical" {
+		return r.opts.Gaps.Paging.pageLeaves(customList(r.alerts, "routes"), r.alerts.ChannelsFor(severity))
+	}
+	return r.leaves(r.alerts.ChannelsFor(severity))
+}
+
 // Leaves returns the routes that the alerts of a severity try, in a cluster that pages or in one that does not.
-// Those from the file have their position in it.
+// Those from the file have their position in it. There is no fallback among them.
 func Leaves(a config.Alerts, severity string, noPaging bool) []*yaml.Node {
 	r := renderer{alerts: a}
 	if noPaging {
 		return r.noPagingLeaves(severity)
 	}
-	return r.leaves(a.ChannelsFor(severity))
+	return r.severityLeaves(severity)
 }
 
 // withoutPagerDuty returns the routes for the clusters that do not page. Their alerts skip a route to PagerDuty,

@@ -42,7 +42,11 @@ func (r *renderer) canPage(channels ...string) bool {
 
 // noPagingLeaves returns the routes that deliver a severity for these clusters. "" stands for any other severity.
 func (r *renderer) noPagingLeaves(severity string) []*yaml.Node {
-	return withoutPagerDuty(r.leaves(r.alerts.NoPagingChannelsFor(severity)), "")
+	custom, channels := withoutPagerDuty(customList(r.alerts, "routes"), ""), r.alerts.NoPagingChannelsFor(severity)
+	if severity == "critical" {
+		return r.opts.Gaps.NoPaging.pageLeaves(custom, channels)
+	}
+	return append(custom, channelRoutes(channels)...)
 }
 
 // noPagingCopy returns a severity's route for the clusters that do not page, with the same grouping and timing.

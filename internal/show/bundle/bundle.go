@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"path"
 	"path/filepath"
+	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/dashboards"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
@@ -27,10 +28,15 @@ type Bundle struct {
 	Config   *config.File
 	Rules    rules.Options
 	Delivery *rules.Delivery
+	// OnlyAdditions omits the complete Alertmanager configuration, for a site where that would lose pages.
+	OnlyAdditions bool
 }
 
 // AlertmanagerDir is the subdirectory of a bundle that contains the files returned by [Alertmanager].
 const AlertmanagerDir = "alertmanager"
+
+// AlertmanagerConfig is the name of the complete Alertmanager configuration in a bundle.
+const AlertmanagerConfig = AlertmanagerDir + "/alertmanager.yml"
 
 // Files returns all files of the bundle.
 func (b Bundle) Files() ([]File, error) {
@@ -99,6 +105,9 @@ func (b Bundle) alertmanagerFiles() ([]File, error) {
 	files = append(files, File{Name: "additions.yml", Text: additions})
 	for i := range files {
 		files[i].Name = path.Join(AlertmanagerDir, files[i].Name)
+	}
+	if b.OnlyAdditions {
+		files = slices.DeleteFunc(files, func(f File) bool { return f.Name == AlertmanagerConfig })
 	}
 	return files, errors.Join(err, failed)
 }

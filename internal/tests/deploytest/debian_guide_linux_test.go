@@ -197,7 +197,7 @@ func (s debianServer) addAllChannels() {
 // loadOtherFiles checks what the guide does not use: all rule sets with their helper alerts, and the other jobs.
 func (s debianServer) loadOtherFiles() {
 	s.write("/srv/all.yml", printedForPrometheus(s.sh(
-		`etcd-monitor render all --out=/srv/all --quota=8GiB --prometheus.etcd-selector='job="etcd"'`)))
+		`etcd-monitor render all --out=/srv/all --quota=8GiB --prometheus.helper-alerts=true --prometheus.etcd-selector='job="etcd"'`)))
 	s.sh("promtool check config /srv/all.yml && amtool check-config /srv/all/alertmanager/alertmanager.yml")
 	s.sh("promtool check config /srv/all/prometheus/scrape*.yml")
 	s.sh("! grep refresh_interval /srv/all/prometheus/scrape*.yml") // vmagent does not start with it.

@@ -112,7 +112,7 @@ func TestChartRulesMatchRenderCommandOutput(t *testing.T) {
 		"prometheusOperator.runbooks=https://runbooks.example.com/etcd", "prometheusOperator.grafana=https://grafana.example.com"))
 	var want []any
 	for _, name := range []string{rules.Exporter, rules.Native} {
-		text, err := rules.Manifest{}.Render(name, rules.Options{Links: rules.Links{Runbooks: "https://runbooks.example.com/etcd", Dashboards: "https://grafana.example.com"}})
+		text, err := rules.Manifest{}.Render(name, rules.Options{NoHelpers: true, Links: rules.Links{Runbooks: "https://runbooks.example.com/etcd", Dashboards: "https://grafana.example.com"}})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -13,12 +13,11 @@ import (
 	"testing"
 	"time"
 
-	"go.yaml.in/yaml/v4"
-
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
+	"github.com/etcd-monitor/etcd-monitor/rules"
 	"github.com/etcd-monitor/etcd-monitor/tools/local"
 )
 
@@ -108,7 +107,7 @@ func startPrometheus(t *testing.T, nodes []*pod) *prometheus {
 	t.Helper()
 	p := &prometheus{dir: t.TempDir()}
 	p.target(t, nodes)
-	groups, err := yaml.Marshal(in[object](t, objects(t, read(t, "kubernetes/prometheusrule.yaml"))["PrometheusRule"], "spec"))
+	groups, err := rules.Render(rules.Exporter, rules.Options{})
 	etcdtest.OK(t, err)
 	etcdtest.OK(t, os.WriteFile(filepath.Join(p.dir, "rules.yml"), groups, 0o600))
 	etcdtest.OK(t, os.WriteFile(filepath.Join(p.dir, "prometheus.yml"), []byte(scrapes+`

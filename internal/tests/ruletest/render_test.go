@@ -97,15 +97,15 @@ func decode(t *testing.T, text []byte) map[string]any {
 }
 
 // The objects for prometheus-operator contain the same rules as the files, and
-// so do the copies in deploy/kubernetes.
+// so do the copies in deploy/kubernetes, which come without routes and so without helper alerts.
 func TestPrometheusRuleObjectsMatchRuleFiles(t *testing.T) {
 	for name, file := range map[string]string{rules.Exporter: "prometheusrule.yaml", rules.Native: "prometheusrule-native.yaml"} {
-		got, err := rules.Manifest{}.Render(name, rules.Options{})
+		got, err := rules.Manifest{}.Render(name, rules.Options{NoHelpers: true})
 		if err != nil {
 			t.Fatal(err)
 		}
 		golden.Check(t, filepath.Join("../deploy/kubernetes", file), got)
-		plain, err := rules.Render(name, rules.Options{})
+		plain, err := rules.Render(name, rules.Options{NoHelpers: true})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -1,3 +1,18 @@
+{{/* Returns those of alertmanager.receivers that have a channel, as YAML. */}}
+{{- define "etcd-monitor.receivers" -}}
+{{- $receivers := dict }}
+{{- range $name, $channels := .Values.alertmanager.receivers }}
+{{- if values ($channels | default dict) | compact }}{{ $_ := set $receivers $name $channels }}{{ end }}
+{{- end }}
+{{- toYaml $receivers }}
+{{- end }}
+
+{{/* Returns the name of the receiver for pages: the most urgent one that has a channel. The watchdog's does not count. */}}
+{{- define "etcd-monitor.pageReceiver" -}}
+{{- $receivers := include "etcd-monitor.receivers" . | fromYaml }}
+{{- if $receivers.critical }}critical{{ else if $receivers.warning }}warning{{ else if $receivers.info }}info{{ end }}
+{{- end }}
+
 {{/* Returns a regular expression for the clusters in config.alerts.no_paging, or nothing if there are none. */}}
 {{- define "etcd-monitor.noPaging.pattern" -}}
 {{- $patterns := list }}
@@ -43,7 +58,7 @@ It chooses their channels as internal/config/alerts_no_paging.go does.
 {{- $changesRoute := false }}
 {{- $receivers := include "etcd-monitor.noPaging.receivers" . | fromYaml }}
 {{- range $name, $channels := $receivers }}
-{{- $usual := get $.Values.alertmanager.receivers (trimSuffix "-no-paging" $name) }}
+{{- $usual := get $.Values.alertmanager.receivers (trimSuffix "-no-paging" $name | replace "critical" (include "etcd-monitor.pageReceiver" $)) }}
 {{- if ne (toJson $channels) (toJson $usual) }}{{ $changesRoute = true }}{{ end }}
 {{- end }}
 {{- $pagers := pick (get $receivers "critical-no-paging" | default dict) "opsgenieConfigs" "victoropsConfigs" }}

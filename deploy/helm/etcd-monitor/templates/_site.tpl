@@ -72,12 +72,15 @@ compares the two.
 
 {{/* Returns which alerts of severity none to install: "true" for all, "watchdog" for only the watchdog, or "false". */}}
 {{- define "etcd-monitor.helperAlerts" -}}
-{{- $wanted := dig "helper_alerts" true (.Values.config.prometheus | default dict) | toString }}
 {{- $alerts := .Values.config.alerts | default dict }}
-{{- $receivers := .Values.alertmanager.receivers | default dict }}
+{{- $receivers := include "etcd-monitor.receivers" . | fromYaml }}
+{{- $file := .Values.alertmanager.config | default "" }}
+
+{{- /* By default, they are installed only together with the routes that discard them. */}}
+{{- $discarded := or (ne (include "etcd-monitor.pageReceiver" .) "") (contains `severity = "none"` $file) }}
+{{- $wanted := dig "helper_alerts" $discarded (.Values.config.prometheus | default dict) | toString }}
 
 {{- /* "render alertmanager" always writes a watchdog route, but its receiver may be "nobody". */}}
-{{- $file := .Values.alertmanager.config | default "" }}
 {{- $inFile := and (contains "EtcdMonitorWatchdog" $file) (not (regexMatch `EtcdMonitorWatchdog.*\s+receiver: (etcd-)?nobody\s` $file)) }}
 {{- $received := or $receivers.watchdog $inFile $alerts.watchdog_url_file (dig "webhook" "enabled" false $alerts) }}
 {{- if and (eq $wanted "false") $received }}watchdog{{ else }}{{ $wanted }}{{ end }}

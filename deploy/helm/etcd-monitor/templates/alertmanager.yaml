@@ -6,7 +6,9 @@
 {{- $window := include "etcd-monitor.interval" (list . "dedup_window") }}
 {{- $repeat := include "etcd-monitor.interval" (list . "repeat_interval") }}
 {{- with .Values.alertmanager.receivers }}
-{{- $receivers := merge (deepCopy .) (include "etcd-monitor.noPaging.receivers" $ | fromYaml) }}
+{{- $receivers := merge (include "etcd-monitor.receivers" $ | fromYaml) (include "etcd-monitor.noPaging.receivers" $ | fromYaml) }}
+{{- if not $receivers }}{{ fail "\n\nalertmanager.receivers has no channel, so pages would reach nobody: add one, or remove the value.\n" }}{{ end }}
+{{- $forPages := include "etcd-monitor.pageReceiver" $ }}
 apiVersion: monitoring.coreos.com/v1alpha1
 kind: AlertmanagerConfig
 {{ include "etcd-monitor.selection.metadata" (list $ "AlertmanagerConfig" dict) }}
@@ -15,7 +17,8 @@ spec:
     receiver: nobody
     # Other alerts of this namespace are not ours to deliver.
     matchers:
-      - {name: alertname, value: Etcd.+, matchType: "=~"}
+      {{- /* An alert that matches here misses Alertmanager's default receiver, so without a receiver for pages, only the watchdog may. */}}
+      - {name: alertname, value: {{ ternary "EtcdMonitorWatchdog" "Etcd.+" (empty $forPages) }}, matchType: "=~"}
       - {name: origin, value: exporter|native|apiserver, matchType: "=~"}
       {{- if $.Values.prometheusOperator.ownClustersOnly }}
       - {name: etcd_monitor_release, value: {{ include "etcd-monitor.release.pattern" $ | quote }}, matchType: "=~"}
@@ -25,7 +28,7 @@ spec:
     groupInterval: {{ $window | default "5m" }}
     repeatInterval: {{ $repeat | default "4h" }}
     routes:
-      {{- if .watchdog }}
+      {{- if $receivers.watchdog }}
       - matchers: [{name: alertname, value: EtcdMonitorWatchdog, matchType: "="}]
         receiver: watchdog
         groupWait: 1s
@@ -37,9 +40,10 @@ spec:
       {{- /* A page that has become a warning gets its own route, so that it cannot delay the warning of the same name. */}}
       {{- $twoRoutes := and (eq $severity "warning") (eq (include "etcd-monitor.customRules.demotes" $) "true") }}
       {{- range $demoted := ternary (list true false) (list false) $twoRoutes }}
-      {{- range $receiver := list (print $severity "-no-paging") $severity }}
+      {{- $usualReceiver := ternary $forPages $severity (eq $severity "critical") }}
+      {{- range $receiver := list (print $severity "-no-paging") $usualReceiver }}
       {{- if get $receivers $receiver }}
-      {{- if and (eq $receiver $severity) (not $demoted) }}
+      {{- if and (eq $receiver $usualReceiver) (not $demoted) }}
       - matchers: [{name: severity, value: {{ $severity }}, matchType: "="}]
       {{- else }}
       - matchers:
@@ -47,7 +51,7 @@ spec:
           {{- if $demoted }}
           - {name: default_severity, value: critical, matchType: "="}
           {{- end }}
-          {{- if ne $receiver $severity }}
+          {{- if ne $receiver $usualReceiver }}
           - name: {{ (include "etcd-monitor.site" $ | fromYaml).cluster | quote }}
             value: {{ include "etcd-monitor.noPaging.pattern" $ | quote }}
             matchType: "=~"
