@@ -45,13 +45,16 @@ var pagingChannelSets = []struct {
 // pagingRoutes are custom routes. Without a channel, those that have noFit give no complete file. The pages of the
 // cluster in discarded must reach nobody, and those of the cluster in once exactly one person at any time.
 var pagingRoutes = []struct {
-	routes, discarded, once string
-	noFit                   bool
+	routes, discarded, once, onceWithoutChannel string
+	noFit                                       bool
 }{
 	{noFit: true},
 	{routes: "{matchers: [cluster = billing], receiver: east}", once: "billing"},
 	{routes: "{matchers: [severity = warning], receiver: east}"},
-	{routes: "{matchers: [cluster = billing], receiver: east, continue: true}, {matchers: [cluster = shop], receiver: west, continue: true}"},
+	{
+		routes:             "{matchers: [cluster = billing], receiver: east, continue: true}, {matchers: [cluster = shop], receiver: west, continue: true}",
+		onceWithoutChannel: "shop",
+	},
 	{routes: "{matchers: [cluster = billing], receiver: nobody}", discarded: "billing", noFit: true},
 	{routes: "{matchers: [cluster = billing], receiver: void}, {receiver: east}", discarded: "billing", once: "shop"},
 	{routes: "{receiver: nobody, continue: true}", noFit: true},
@@ -128,6 +131,9 @@ alerts: {custom_routes_file: routes.yml, watchdog_url_file: /w, `+channels.alert
 			_, missing := os.Stat(complete)
 			if code != cli.ExitOK || (missing != nil) != (c.noFit && !channels.hasChannel) {
 				t.Fatalf("%s: exit code %d, and alertmanager.yml: %v\n%s", name, code, missing, stderr)
+			}
+			if !channels.hasChannel {
+				c.once = cmp.Or(c.once, c.onceWithoutChannel)
 			}
 			if missing == nil {
 				sites = append(sites, pagedSite{name: name, discarded: c.discarded, once: c.once, route: withoutEmpty(readRoute(t, complete), channels.receivers)})

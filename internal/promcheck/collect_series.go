@@ -86,7 +86,8 @@ func (p *prometheus) collectInputs(ctx context.Context, set *setFacts) error {
 	switch set.name {
 	case rules.Exporter:
 		all[&set.startTimes] = memberStart
-		all[&set.failures] = "{" + matcherForValues(nameLabel, []string{statusFailedMetric, digestErrorMetric, quorumUnknownMetric}) + "}"
+		all[&set.failures] = "{" + matcherForValues(nameLabel, []string{statusFailedMetric, digestErrorMetric, quorumUnknownMetric}) + "}" +
+			" or " + hasQuorumMetric + " == 0"
 	case rules.Native:
 		scope = append(scope, p.site.Selector)
 		all[&set.startTimes] = selector(serverStart, scope...)

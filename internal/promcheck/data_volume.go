@@ -63,7 +63,7 @@ func (j *judgement) judgeVolumes() {
 
 	// If this server evaluates no bundled rules at all, judgeRules has said so.
 	if loaded := filter(j.rules.value, j.volumes.set.owns); len(loaded) > 0 || len(j.report.Rules) > 0 {
-		j.compareRules(j.volumes.set, loaded)
+		j.compareRules(j.volumes.set, j.volumes.set.rules[0].rejoin(loaded))
 	}
 
 	if j.volumes.err != nil {
@@ -82,6 +82,27 @@ func (j *judgement) judgeVolumes() {
 		}
 		j.listVolumes(volume.Cluster, j.volumes.matched[i])
 	}
+}
+
+// rejoin returns the loaded rules with r in one piece, if they have it in several. `render prometheusrule` divides
+// the rule that has a term for each cluster if that is too large for one object.
+func (r *rule) rejoin(loaded []loadedRule) []loadedRule {
+	isPart := func(l loadedRule) bool { return l.Name == r.name() }
+	parts := filter(loaded, isPart)
+
+	var terms []string
+	for _, part := range parts {
+		forms, _ := r.normalize(part.Query) // A query that cannot be parsed leaves a term missing.
+		terms = append(terms, forms.Exact)
+	}
+	slices.SortFunc(terms, func(a, b string) int { return strings.Index(r.normalForms.Exact, a) - strings.Index(r.normalForms.Exact, b) })
+	if strings.Join(terms, " or ") != r.normalForms.Exact {
+		return loaded
+	}
+
+	whole := parts[max(0, slices.IndexFunc(parts, loadedRule.isFailing))]
+	whole.Query = r.Expr
+	return append(slices.DeleteFunc(loaded, isPart), whole)
 }
 
 // listVolumes adds a cluster's volumes to the report, with a note if they cannot be those of all its members.

@@ -45,6 +45,28 @@ func TestJudgeDataVolumes(t *testing.T) {
 	}
 }
 
+func TestVolumeRuleMayBeLoadedInParts(t *testing.T) {
+	t.Parallel()
+	for order, want := range map[string]string{"1 0": "", "0": "rules_outdated"} {
+		f := healthyFacts(t)
+		etcdtest.OK(t, f.expectVolumes([]config.DataVolume{{Cluster: "prod", Matchers: `job="a"`}, {Cluster: "test", Matchers: `job="b"`}}))
+		f.load(ofAPIServer+1, nil)
+		f.volumes.matched = [][]sample{{{}}, {{}}}
+
+		whole := *f.loaded("etcd_monitor:volume_avail_bytes")
+		f.rules.value = filter(f.rules.value, func(l loadedRule) bool { return l.Name != whole.Name })
+		for i := range strings.FieldsSeq(order) {
+			part := whole
+			part.Query = strings.Split(whole.Query, "\nor ")[i[0]-'0']
+			f.rules.value = append(f.rules.value, part)
+		}
+
+		if r := judge(f, nil); codes(r) != want {
+			t.Errorf("parts %s: got %q, want %q:\n%s", order, codes(r), want, r.fullText())
+		}
+	}
+}
+
 func TestReportListsVolumesAndNotesUnwatchedHosts(t *testing.T) {
 	t.Parallel()
 	const threeHosts = "a=https://10.0.0.1:2379 b=https://10.0.0.2:2379 c=https://[fd00::3]:2379"

@@ -13,6 +13,7 @@ const (
 	statusFailedMetric  = "etcd_monitor_member_unreachable"
 	digestErrorMetric   = "etcd_monitor_member_digest_error"
 	quorumUnknownMetric = "etcd_monitor_cluster_quorum_unknown"
+	hasQuorumMetric     = "etcd_monitor_cluster_has_quorum" // queried only where it is 0
 )
 
 const diagnoseAdvice = "Run `etcd-monitor diagnose` with the exporter's configuration."
@@ -54,6 +55,8 @@ func (c *scrapedCluster) failureOfExporter(exporter string) exporterFailure {
 		reason := quorum[0].Labels["reason"]
 		text := "The exporter cannot check the quorum. " + cluster.Unknown(reason).Help()
 		return exporterFailure{text: strings.TrimSpace(text), advice: accessAdvice([]string{reason})}
+	case len(reported(hasQuorumMetric)) > 0:
+		return exporterFailure{text: "The cluster has no quorum, so some series cannot be measured.", advice: diagnoseAdvice}
 	case c.affectsAllMembers(metrics) && !c.has(memberStart):
 		return exporterFailure{
 			text:   "The exporter cannot read the members' own metrics: " + describeReasons(labelValues("reason", metrics)) + ".",

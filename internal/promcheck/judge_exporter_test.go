@@ -19,6 +19,7 @@ func TestMissingSeriesFindingCitesExporterFailure(t *testing.T) {
 		"its password":        {series: quorumUnknownMetric, reason: "auth", members: "a", exporters: 3, says: "--password-file"},
 		"a permission":        {series: statusFailedMetric, reason: "denied", members: "a b", exporters: 3, says: "permission denied"},
 		"the metrics port":    {series: digestErrorMetric, reason: "refused", members: "a b", exporters: 3, says: "--metrics-urls"},
+		"a lost quorum":       {series: hasQuorumMetric, members: "a", exporters: 3, says: "has no quorum"},
 		"one member is down":  {series: statusFailedMetric, reason: "refused", members: "a", exporters: 3, says: filters},
 		"one exporter is out": {series: quorumUnknownMetric, reason: "tls", members: "a", exporters: 1, says: filters},
 	} {
