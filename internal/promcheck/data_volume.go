@@ -95,8 +95,10 @@ func (r *rule) rejoin(loaded []loadedRule) []loadedRule {
 		forms, _ := r.normalize(part.Query) // A query that cannot be parsed leaves a term missing.
 		terms = append(terms, forms.Exact)
 	}
-	slices.SortFunc(terms, func(a, b string) int { return strings.Index(r.normalForms.Exact, a) - strings.Index(r.normalForms.Exact, b) })
-	if strings.Join(terms, " or ") != r.normalForms.Exact {
+
+	want := r.normalForms.Exact
+	slices.SortFunc(terms, func(a, b string) int { return strings.Index(want, a) - strings.Index(want, b) })
+	if strings.Join(terms, " or ") != want {
 		return loaded
 	}
 

@@ -160,7 +160,7 @@ func testTimesAndSilences(t *testing.T) {
 		routes = append(routes, fmt.Sprintf("{match: {alertname: %[1]s}, receiver: %[1]s, %s}", name, setting))
 		receivers = append(receivers, fmt.Sprintf("{name: %[1]s, webhook_configs: [{url: '%s/%[1]s'}]}", name, sink.URL))
 	}
-	text := fmt.Sprintf("route: {receiver: active, group_wait: 0s, routes: [%s]}\nreceivers: [%s]%s",
+	text := fmt.Sprintf("route: {receiver: active, group_by: [alertname], group_wait: 0s, routes: [%s]}\nreceivers: [%s]%s",
 		strings.Join(routes, ", "), strings.Join(receivers, ", "), someTimes)
 	alertmanager := alerttest.Run(t, buildtest.Tool(t, "alertmanager"), tempFile(t, text))
 

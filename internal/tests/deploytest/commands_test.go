@@ -125,7 +125,7 @@ func TestChartAdaptsNativeCommandsLikeRenderCommand(t *testing.T) {
 		etcdtest.OK(t, os.WriteFile(file, []byte(text), 0o600))
 		c, _, err := config.Load(file, config.Overrides{})
 		etcdtest.OK(t, err)
-		printed, err := rules.Manifest{}.Render(rules.Native, rules.Options{Site: c.Prometheus()}.WithPlatforms(c.Clusters()))
+		printed, err := rules.Manifest{}.Render(rules.Native, rules.Options{Site: c.Prometheus(), NoHelpers: true}.WithPlatforms(c.Clusters()))
 		etcdtest.OK(t, err)
 
 		made := render(t, "a", chart, append(flags, "--set=prometheusOperator.enabled=true,prometheusOperator.nativeRules=true")...)

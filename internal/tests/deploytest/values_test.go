@@ -52,7 +52,8 @@ func TestChartWarnsAboutValuesWithoutEffect(t *testing.T) {
 		{values: "config.etcd.dns_srv=example.com", want: "endpoints clusterName tls.secretName"},
 		{values: "config.clusters[0].name=orders,config.clusters[0].tls.ca_file=/etc/etcd-monitor/tls/ca.crt", want: "endpoints"},
 		{values: "config.alerts.no_paging={orders}", want: "config.alerts.no_paging"},
-		{values: "config.alerts.no_paging={orders,order},alertmanager.receivers.warning.slackConfigs[0].channel=a", want: "config.alerts.no_paging"},
+		{values: "config.alerts.no_paging={orders,order},alertmanager.receivers.warning.slackConfigs[0].channel=a," +
+			"alertmanager.receivers.critical.slackConfigs[0].channel=b", want: "config.alerts.no_paging"},
 		{values: "config.alerts.custom_routes_file=/a", want: "config.alerts.custom_routes_file"},
 		{values: "preset=kubeadm,config.etcd.data_volume=job='node'", want: "config.etcd.data_volume"},
 		{values: "config.clusters[0].name=orders,config.clusters[0].data_volume=job='node'", want: "endpoints tls.secretName config.clusters[0].data_volume"},
