@@ -235,8 +235,8 @@ groups:
           max by (cluster, subject) (
             (
               max without (reason) (
-                last_over_time(etcd_monitor_cluster_quorum_unknown{reason!~"no_answer|tls"}[1m])
-                or 0 * last_over_time(etcd_monitor_cluster_quorum_unknown[1m])
+                last_over_time(etcd_monitor_cluster_quorum_unknown{reason!~"no_answer|tls"}[2m])
+                or 0 * last_over_time(etcd_monitor_cluster_quorum_unknown[2m])
               )
               and max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1
             )
@@ -244,7 +244,8 @@ groups:
           )
           and on (cluster, subject) etcd_monitor:namesake
           unless on (cluster, subject) (
-            last_over_time(etcd_monitor_cluster_identity[5m]) and ignoring (subject) last_over_time(etcd_monitor_cluster_has_quorum[1m])
+            last_over_time(etcd_monitor_cluster_identity[5m])
+            and ignoring (subject) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m]))
           )
 
       # Exporters that are down or gone, and whose cluster no other exporter is known to watch. The others
@@ -264,7 +265,7 @@ groups:
             etcd_monitor:namesake_up == 0 or etcd_monitor:namesake_quorum_unknown
             or (
               etcd_monitor:exporter_missed and on (cluster) etcd_monitor_cluster_up
-              unless on (cluster, job, instance) last_over_time(etcd_monitor_cluster_up[1m])
+              unless on (cluster, job, instance) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
             )
           )
 

@@ -491,8 +491,8 @@ groups:
           max by (cluster, job, via, instance) (
             last_over_time(etcd_server:namesake_peer[1d]) * on (cluster, job, via, server_id) group_left ()
             max by (cluster, job, via, server_id) (label_replace(label_join(
-              last_over_time(etcd_server_id[1m]) * on (cluster, job, instance) group_left ()
-              max by (cluster, job, instance) (last_over_time(etcd_server_has_leader[1m]))
+              (etcd_server_id or last_over_time(etcd_server_id[1m])) * on (cluster, job, instance) group_left ()
+              max by (cluster, job, instance) (etcd_server_has_leader or last_over_time(etcd_server_has_leader[1m]))
             , "was", "", "job"), "job", "", "cluster", ".+"))
           )
 
@@ -510,8 +510,9 @@ groups:
         expr: >-
           group by (cluster, job, via) (
             label_replace(label_join(
-              etcd_server:target and on (cluster, job, instance) max by (cluster, job, instance) (max_over_time(up[1m]) or up) == 0
+              etcd_server:target and on (cluster, job, instance) max by (cluster, job, instance) (up) == 0
             , "was", "", "job"), "job", "", "cluster", ".+")
+            unless on (cluster, job, via, instance) (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m]))
             and on (cluster, job, via) last_over_time(etcd_server:name_shared[1d])
             and on (cluster, job, via, instance) last_over_time(etcd_server:has_leader[1d])
             unless on (cluster, job, via, instance) etcd_server:peers_have_leader

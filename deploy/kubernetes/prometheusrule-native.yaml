@@ -71,20 +71,17 @@ spec:
         # All targets that are etcd members. While a target is down, its entry is
         # carried over from the previous evaluation, however long that lasts.
         - record: etcd_server:target
-          expr: >-
-            group by (cluster, job, via, instance, pod, member, server_id) (etcd_server_id)
-            or on (cluster, job, instance) (
+          expr: |-
+            group by (cluster, job, via, instance, pod, member, server_id) (etcd_server_id) or on (cluster, job, instance) (
               last_over_time(etcd_server:target[15m])
               and on (cluster, job, instance) max by (cluster, job, instance) (up) == 0
             )
-
         # The members behind the targets, each listed once.
         - record: etcd_server:member
-          expr: >-
+          expr: |-
             group by (cluster, job, via, server_id) (label_replace(label_join(
               etcd_server:target
             , "was", "", "job"), "job", "", "cluster", ".+"))
-
         # Whether each voting member sees a leader. Learners are excluded: they may still
         # report a leader for seconds after all voters are gone. Programs that merely import
         # etcd's packages, such as Loki, never see a leader, and are excluded by having no ID.
@@ -95,25 +92,22 @@ spec:
               (etcd_server_has_leader and on (cluster, job, instance) etcd_server_id)
               unless on (cluster, job, instance) etcd_server_is_learner == 1
             , "was", "", "job"), "job", "", "cluster", ".+"))
-
         # The members that claim to be the leader.
         - record: etcd_server:leader
-          expr: >-
+          expr: |-
             group by (cluster, job, via, server_id) (label_replace(label_join(
               etcd_server_id and on (cluster, job, instance) etcd_server_is_leader == 1
             , "was", "", "job"), "job", "", "cluster", ".+"))
-
         # Members measure the round-trip time to every peer every 30 seconds, whether the peer
         # is up or not, until it is removed from the cluster. In every version of etcd, this
         # is as good as the member list. The quantile of a native histogram is a number if
         # there are new samples, and NaN if not.
         - record: etcd_server:peer
-          expr: >-
+          expr: |-
             group by (cluster, job, via, server_id) (label_replace(label_replace(label_join(
               increase(etcd_network_peer_round_trip_time_seconds_count[5m]) > 0
               or histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds[5m])) >= 0
             , "was", "", "job"), "job", "", "cluster", ".+"), "server_id", "$1", "To", "(.*)"))
-
         # Clusters in which no voting member can be scraped.
         # A page that this series holds restarts its keep_firing_for.
         - record: etcd_server:cluster_unseen
@@ -124,7 +118,6 @@ spec:
             # An exporter shows that the cluster was removed on purpose.
             unless on (cluster) etcd_monitor:cluster_removed
             or on (cluster, job, via) etcd_server:namesake_unreachable
-
         # The quorum is not lost as long as any voting member has a leader, even if one member, or two
         # of five, have none.
         - record: etcd_server:has_quorum
@@ -135,7 +128,6 @@ spec:
               # If no member has a value, as when the last one keeps crashing, the best recent one counts.
               or on (cluster, job, via) max_over_time(etcd_server:has_leader[5m])
             )
-
         # Clusters in which a sample of has_leader is a minute old and differs from the one before.
         # With long scrape intervals, it may have caught an election.
         - record: etcd_server:quorum_unsettled
@@ -145,7 +137,6 @@ spec:
               # A sample that agrees with the one before is settled.
               unless etcd_server_has_leader == last_over_time(etcd_server_has_leader[5m] offset 2m)
             , "was", "", "job"), "job", "", "cluster", ".+"))
-
         # An election takes seconds, so `for` is a minute. Shorter outages count if they keep recurring,
         # because without clients no error rate would show them.
         # Tested in rules/tests/native_members_quorum.yml.
@@ -173,16 +164,13 @@ spec:
           labels: {severity: critical, origin: native, kind: quorum_lost, type: cluster_health}
           annotations:
             summary: 'etcd cluster {{ $labels.cluster }} {{ if printf "label_replace(resets(etcd_server:has_quorum[10m]) >= 4, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerQuorumLost\"}" $labels.cluster | query }}keeps losing its{{ else }}has no{{ end }} leader.'
-            description: >-
-              {{ if $value }}{{ $labels.cluster }} cannot be checked right now. The alert keeps firing until recovery is confirmed
-              {{- else }}Without a leader, writes and linearizable reads fail on all scraped members of {{ $labels.cluster }}{{ end }}.
-              Do not remove members or use --force-new-cluster.
+            description: |-
+              {{ if $value }}{{ $labels.cluster }} cannot be checked right now. The alert keeps firing until recovery is confirmed {{- else }}Without a leader, writes and linearizable reads fail on all scraped members of {{ $labels.cluster }}{{ end }}. Do not remove members or use --force-new-cluster.
             resolved: 'etcd cluster {{ $labels.cluster }} had lost its quorum.'
             command: etcd-monitor diagnose
             run_on: any etcd host in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
         # Clusters whose targets were removed on purpose.
         - record: etcd_server:cluster_retired
           expr: |-
@@ -199,7 +187,6 @@ spec:
             )
             # A cluster that still has targets is not retired.
             unless on (cluster, job, via) etcd_server:member
-
         # A member that cannot be scraped cannot report that it has no leader. This alert fires as long
         # as the targets exist but are down. If discovery drops them, it ends when an exporter shows that
         # the cluster was removed, or after a day. It does not begin for members behind an exporter that
@@ -243,18 +230,17 @@ spec:
           labels: {severity: critical, origin: native, kind: cluster_unreachable, type: cluster_health}
           annotations:
             summary: '{{ if printf "label_replace(resets(etcd_server:reachable[20m]) >= 4, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerClusterUnreachable\"}" $labels.cluster | query }}etcd cluster {{ $labels.cluster }} keeps becoming unreachable{{ else }}No voting member of etcd cluster {{ $labels.cluster }} can be scraped{{ end }}.'
-            description: >-
+            description: |-
               The fault is in {{ $labels.cluster }}, or between it and Prometheus. Clients may or may not be affected.
             resolved: 'etcd cluster {{ $labels.cluster }} was unreachable.'
             command: etcd-monitor diagnose
             run_on: any etcd host in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterUnreachable.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
         # The cluster works, but one member is cut off from it. If no member has a
         # leader, EtcdServerQuorumLost fires instead.
         - alert: EtcdServerMemberNoLeader
-          expr: >-
+          expr: |-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m])) == 0
               and on (cluster, job, via) max by (cluster, job, via) (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m])) == 1
@@ -264,24 +250,17 @@ spec:
           labels: {severity: warning, origin: native, kind: network_partition, type: network_partition}
           annotations:
             summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} sees no leader.'
-            description: >-
-              Other members of {{ $labels.cluster }} have a leader, but
-              {{ or $labels.member $labels.pod $labels.instance }} does not: it is stalled, or cut off from its peers. Clients
-              connected to it cannot write.
-              {{ range printf "max(label_replace(etcd_server:failure_tolerance, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerMemberNoLeader\"})" $labels.cluster | query -}}
-              {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
-              {{- else }}One more failure may cost the cluster its quorum{{ end }}
-              {{- else }}Check the quorum before you stop a member{{ end }}.
+            description: |-
+              Other members of {{ $labels.cluster }} have a leader, but {{ or $labels.member $labels.pod $labels.instance }} does not: it is stalled, or cut off from its peers. Clients connected to it cannot write. {{ range printf "max(label_replace(etcd_server:failure_tolerance, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerMemberNoLeader\"})" $labels.cluster | query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure {{- else }}One more failure may cost the cluster its quorum{{ end }} {{- else }}Check the quorum before you stop a member{{ end }}.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was cut off from its peers.'
             command: etcd-monitor diagnose
             run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
         # A reboot takes about three minutes. A member that is back at a new address, or that an
         # exporter knows to be removed, is not down, even if discovery still lists its old address.
         - alert: EtcdServerMemberDown
-          expr: >-
+          expr: |-
             group by (cluster, via, instance, pod, member) (label_replace(label_join(
               etcd_server:target and on (cluster, job, instance) max by (cluster, job, instance) (up) == 0
               unless on (cluster, job, via, server_id) etcd_server_id
@@ -291,21 +270,16 @@ spec:
           labels: {severity: warning, origin: native, kind: member_down, type: cluster_health}
           annotations:
             summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is down.'
-            description: >-
-              Prometheus cannot scrape {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }}.
-              {{ range printf "max(label_replace(etcd_server:failure_tolerance, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerMemberDown\"})" $labels.cluster | query -}}
-              {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
-              {{- else }}One more failure may cost the cluster its quorum{{ end }}
-              {{- else }}Check the quorum before you stop a member{{ end }}.
+            description: |-
+              Prometheus cannot scrape {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }}. {{ range printf "max(label_replace(etcd_server:failure_tolerance, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerMemberDown\"})" $labels.cluster | query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure {{- else }}One more failure may cost the cluster its quorum{{ end }} {{- else }}Check the quorum before you stop a member{{ end }}.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was down.'
             command: etcd-monitor diagnose
             run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
         # A peer without a target was dropped by discovery, or was added and never started.
         - alert: EtcdServerMemberMissing
-          expr: >-
+          expr: |-
             group by (cluster, via, server_id) (label_replace(label_join(
               etcd_server:peer unless on (cluster, job, via, server_id) etcd_server:member
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
@@ -313,19 +287,13 @@ spec:
           labels: {severity: warning, origin: native, kind: member_down, type: cluster_health}
           annotations:
             summary: 'Member {{ $labels.server_id }} of etcd cluster {{ $labels.cluster }} is not being scraped.'
-            description: >-
-              Members of {{ $labels.cluster }} have a peer with the ID {{ $labels.server_id }} that is not a Prometheus target.
-              It is down, was never started, or is running unmonitored.
-              {{ range printf "max(label_replace(etcd_server:failure_tolerance, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerMemberMissing\"})" $labels.cluster | query -}}
-              {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
-              {{- else }}One more failure may cost the cluster its quorum{{ end }}
-              {{- else }}Check the quorum before you stop a member{{ end }}.
+            description: |-
+              Members of {{ $labels.cluster }} have a peer with the ID {{ $labels.server_id }} that is not a Prometheus target. It is down, was never started, or is running unmonitored. {{ range printf "max(label_replace(etcd_server:failure_tolerance, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerMemberMissing\"})" $labels.cluster | query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure {{- else }}One more failure may cost the cluster its quorum{{ end }} {{- else }}Check the quorum before you stop a member{{ end }}.
             resolved: 'Member {{ $labels.server_id }} of etcd cluster {{ $labels.cluster }} was not being scraped.'
             command: etcd-monitor ctl --local member list -w table
             run_on: any etcd host in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
         # Two leaders belong to the same cluster if some member has both as peers, or is one of them
         # and has the other as a peer. A deposed leader still claims to lead for up to three seconds,
         # and its last scrape for as long as the scrape interval.
@@ -347,7 +315,6 @@ spec:
               (time() - timestamp(etcd_server_is_leader) >= 60 and etcd_server_is_leader)
               unless etcd_server_is_leader == last_over_time(etcd_server_is_leader[5m] offset 2m)
             , "was", "", "job"), "job", "", "cluster", ".+")
-
         # Tested in rules/tests/native_members_quorum.yml.
         - alert: EtcdServerMultipleLeaders
           expr: |-
@@ -369,22 +336,19 @@ spec:
           labels: {severity: critical, origin: native, kind: split_brain, type: leader_election}
           annotations:
             summary: 'etcd cluster {{ $labels.cluster }} has {{ if $value }}{{ $value | humanize }}{{ else }}several{{ end }} leaders.'
-            description: >-
-              {{ if $value }}If more than one leader is accepting writes, the data in
-              {{ $labels.cluster }} is diverging{{ else }}Not all members of {{ $labels.cluster }} can be checked right now.
-              The alert keeps firing until recovery is confirmed{{ end }}.
+            description: |-
+              {{ if $value }}If more than one leader is accepting writes, the data in {{ $labels.cluster }} is diverging{{ else }}Not all members of {{ $labels.cluster }} can be checked right now. The alert keeps firing until recovery is confirmed{{ end }}.
             resolved: 'etcd cluster {{ $labels.cluster }} had more than one leader.'
             command: etcd-monitor diagnose
             run_on: each etcd host in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
         # Leaders that are not peers of each other: most likely two clusters that are
         # scraped under one name. That is no reason to page anyone, but their
         # alerts are merged. Last values count only if no leader is
         # being scraped, or a leader that has just been replaced would count too.
         - alert: EtcdServerMultipleLeaders
-          expr: >-
+          expr: |-
             max by (cluster, via) (label_replace(label_join(
               count by (cluster, job, via) (
                 etcd_server:leader
@@ -395,16 +359,13 @@ spec:
           labels: {severity: warning, origin: native, kind: split_brain, type: leader_election}
           annotations:
             summary: '{{ $value | humanize }} leaders are being scraped as etcd cluster {{ $labels.cluster }}.'
-            description: >-
-              {{ $value | humanize }} members that are scraped as {{ $labels.cluster }} are leaders. If they belong to
-              different clusters, give each cluster its own `cluster` label. Until then, alerts cannot say which one
-              they are about.
+            description: |-
+              {{ $value | humanize }} members that are scraped as {{ $labels.cluster }} are leaders. If they belong to different clusters, give each cluster its own `cluster` label. Until then, alerts cannot say which one they are about.
             resolved: 'Several leaders were being scraped as etcd cluster {{ $labels.cluster }}.'
             command: etcd-monitor diagnose
             run_on: each etcd host in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
         # Clusters in which a member is down, cut off or missing, or was in the last five minutes. The
         # job name is copied to `cluster` only for the join with ALERTS, and is removed afterwards.
         - record: etcd_server:partly_unseen
@@ -421,12 +382,11 @@ spec:
                 or last_over_time(ALERTS_FOR_STATE{alertname="EtcdServerMemberMissing"}[5m]) > time() - 86400
               )
             , "cluster", "", "either", ";.*"))
-
         # Catching up takes minutes. A learner that is still one after an hour was
         # forgotten. The range bridges failed scrapes. In etcd 3.5, a learner that joined
         # through a snapshot reports 0, so only the exporter can detect it.
         - alert: EtcdServerLearnerStuck
-          expr: >-
+          expr: |-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               last_over_time(etcd_server_is_learner[5m])
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")) == 1
@@ -434,19 +394,17 @@ spec:
           labels: {severity: warning, origin: native, kind: learner_stuck, type: cluster_health}
           annotations:
             summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is still a learner.'
-            description: >-
-              {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} is still a
-              learner. A learner does not vote, so it adds no fault tolerance until it is promoted.
+            description: |-
+              {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} is still a learner. A learner does not vote, so it adds no fault tolerance until it is promoted.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was a learner for too long.'
             command: etcd-monitor ctl --local endpoint status --cluster -w table
             run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLearnerStuck.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
         # An upgrade should be finished within a day. Programs that only link etcd's packages
         # export a version too, but no ID.
         - alert: EtcdServerVersionSkew
-          expr: >-
+          expr: |-
             count by (cluster, via) (group by (cluster, via, server_version) (label_replace(label_join(
               last_over_time(etcd_server_version[5m]) and on (cluster, job, instance) last_over_time(etcd_server_id[5m])
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))) > 1
@@ -454,23 +412,19 @@ spec:
           labels: {severity: info, origin: native, kind: version_skew, type: version}
           annotations:
             summary: 'etcd cluster {{ $labels.cluster }} is still running {{ $value | humanize }} different versions.'
-            description: >-
-              Members of {{ $labels.cluster }} are still running {{ $value | humanize }} different versions of
-              etcd. An upgrade was probably left unfinished.
+            description: |-
+              Members of {{ $labels.cluster }} are still running {{ $value | humanize }} different versions of etcd. An upgrade was probably left unfinished.
             resolved: 'The members of etcd cluster {{ $labels.cluster }} were running different versions.'
             command: etcd-monitor ctl --local endpoint status --cluster -w table
             run_on: any etcd host in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdVersionSkew.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
     - name: etcd-native-reachability
       rules:
         # Whether any voting member can be scraped, 1 or 0.
         - record: etcd_server:reachable
-          expr: >-
-            group by (cluster, job, via) (etcd_server:has_leader)
-            or 0 * group by (cluster, job, via) (last_over_time(etcd_server:has_leader[5m]))
-
+          expr: |-
+            group by (cluster, job, via) (etcd_server:has_leader) or 0 * group by (cluster, job, via) (last_over_time(etcd_server:has_leader[5m]))
     # Several clusters under one name, as in a job whose targets have no `cluster` label. There, only
     # a member's peers can speak for its cluster. Elsewhere, these series are empty.
     # Tested in internal/tests/ruletest/namesakes_test.go.
@@ -478,63 +432,54 @@ spec:
       rules:
         - record: etcd_server:leaders
           expr: count by (cluster, job, via) (etcd_server:leader)
-
         # Names under which several leaders have worked at the same time. A restored cluster is no namesake
         # of what is left of the old one.
         - record: etcd_server:name_shared
           expr: group by (cluster, job, via) (min_over_time(etcd_server:leaders[5m]) > 1)
-
         # The peers of each member, by their IDs.
         - record: etcd_server:namesake_peer
-          expr: >-
+          expr: |-
             group by (cluster, job, via, instance, server_id) (label_replace(label_replace(label_join(
               etcd_network_peer_round_trip_time_seconds_count or etcd_network_peer_round_trip_time_seconds
-            , "was", "", "job"), "job", "", "cluster", ".+"), "server_id", "$1", "To", "(.*)"))
-            and on (cluster, job, via) last_over_time(etcd_server:name_shared[1d])
-
+            , "was", "", "job"), "job", "", "cluster", ".+"), "server_id", "$1", "To", "(.*)")) and on (cluster, job, via) last_over_time(etcd_server:name_shared[1d])
         # Whether any peer of a member sees a leader, 1 or 0. It is absent if none of them is scraped.
         - record: etcd_server:peers_have_leader
-          expr: >-
+          expr: |-
             max by (cluster, job, via, instance) (
               last_over_time(etcd_server:namesake_peer[1d]) * on (cluster, job, via, server_id) group_left ()
               max by (cluster, job, via, server_id) (label_replace(label_join(
-                last_over_time(etcd_server_id[1m]) * on (cluster, job, instance) group_left ()
-                max by (cluster, job, instance) (last_over_time(etcd_server_has_leader[1m]))
+                (etcd_server_id or last_over_time(etcd_server_id[1m])) * on (cluster, job, instance) group_left ()
+                max by (cluster, job, instance) (etcd_server_has_leader or last_over_time(etcd_server_has_leader[1m]))
               , "was", "", "job"), "job", "", "cluster", ".+"))
             )
-
         # A member has no leader, and neither has any of its peers.
         - record: etcd_server:namesake_leaderless
-          expr: >-
+          expr: |-
             group by (cluster, job, via) (
               (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m])) == 0
               and on (cluster, job, via, instance) last_over_time(etcd_server:namesake_peer[1d])
               unless on (cluster, job, via, instance) etcd_server:peers_have_leader == 1
             )
-
         # A member is still a target, but neither it nor any of its peers can be scraped. This lasts a day.
         - record: etcd_server:namesake_unreachable
-          expr: >-
+          expr: |-
             group by (cluster, job, via) (
               label_replace(label_join(
-                etcd_server:target and on (cluster, job, instance) max by (cluster, job, instance) (max_over_time(up[1m]) or up) == 0
+                etcd_server:target and on (cluster, job, instance) max by (cluster, job, instance) (up) == 0
               , "was", "", "job"), "job", "", "cluster", ".+")
+              unless on (cluster, job, via, instance) (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m]))
               and on (cluster, job, via) last_over_time(etcd_server:name_shared[1d])
               and on (cluster, job, via, instance) last_over_time(etcd_server:has_leader[1d])
               unless on (cluster, job, via, instance) etcd_server:peers_have_leader
             )
-
     # Removals that only an exporter can detect. Without one, this group records nothing.
     - name: etcd-native-removals
       rules:
         # The targets of members that have left the member list. Those without a label `cluster` are
         # matched by the ID alone.
         - record: etcd_server:target_removed
-          expr: >-
-            last_over_time(etcd_server:target[1h])
-            and on (cluster, server_id) (etcd_monitor:member_removed or max by (server_id) (etcd_monitor:member_removed))
-            unless on (cluster, job, instance) etcd_server_id
-
+          expr: |-
+            last_over_time(etcd_server:target[1h]) and on (cluster, server_id) (etcd_monitor:member_removed or max by (server_id) (etcd_monitor:member_removed)) unless on (cluster, job, instance) etcd_server_id
     # Elections and restarts that keep recurring, and how many more members may fail.
     - name: etcd-native-elections
       rules:
@@ -543,7 +488,7 @@ spec:
         # exact unless the member has restarted. The second omits each reset, and the first leader
         # that the member sees after it.
         - record: etcd_server:leaders_seen:count1h
-          expr: >-
+          expr: |-
             max by (cluster, job, via, server_id) (label_replace(label_join(
               topk by (cluster, job, instance) (1, last_over_time(etcd_server_id[1h]))
               * on (cluster, job, instance) group_left () max by (cluster, job, instance) (
@@ -552,15 +497,14 @@ spec:
               or label_replace(
                 changes(etcd_server_leader_changes_seen_total[1h]) - 2 * resets(etcd_server_leader_changes_seen_total[1h])
               , "across", "restarts", "", "")
-            
+
               )
             , "was", "", "job"), "job", "", "cluster", ".+"))
-
         # A member's counter also rises when it finds the same leader again. So a count must be reached
         # by two members, and by one that has been the leader. Leaders that crash lose their counts, so
         # the result is at least the number of times that a member was seen to stop leading.
         - record: etcd_server:leader_changes:count1h
-          expr: >-
+          expr: |-
             max by (cluster, job, via) (
               min by (cluster, job, via) (
                 topk by (cluster, job, via) (2, etcd_server:leaders_seen:count1h)
@@ -575,12 +519,11 @@ spec:
                 , "was", "", "job"), "job", "", "cluster", ".+")))
               , "across", "restarts", "", "")
             )
-
         # Restarting the leader, or moving leadership away before a restart, is one change.
         # The limit allows for a rolling restart of three members. It rises by one for each
         # additional member that the cluster had in that hour, even if its target is gone now.
         - alert: EtcdServerLeaderFlapping
-          expr: >-
+          expr: |-
             max by (cluster, via) (label_replace(label_join(
               etcd_server:leader_changes:count1h
               and on (cluster, job, via) etcd_server:leader_changes:count1h - on (cluster, job, via) group_left () clamp_min(
@@ -591,20 +534,18 @@ spec:
           labels: {severity: warning, origin: native, kind: leader_flapping, type: leader_election}
           annotations:
             summary: 'The leader of etcd cluster {{ $labels.cluster }} keeps changing.'
-            description: >-
-              A new raft term began at least {{ $value | printf "%.0f" }} times in {{ $labels.cluster }} within an hour, including any
-              planned maintenance. Writes wait each time.
+            description: |-
+              A new raft term began at least {{ $value | printf "%.0f" }} times in {{ $labels.cluster }} within an hour, including any planned maintenance. Writes wait each time.
             resolved: 'The leader of etcd cluster {{ $labels.cluster }} changed too often.'
             command: journalctl -u etcd --since=-1h | etcd-monitor explain
             run_on: any etcd host in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaderFlapping.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
         # A rolling restart restarts each member once. Only a restart resets a
         # process's CPU time. The start time is no use: it moves whenever the host's
         # clock is adjusted.
         - alert: EtcdServerRestarting
-          expr: >-
+          expr: |-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               resets(process_cpu_seconds_total[1h]) >= 3
               and on (cluster, job, instance) last_over_time(etcd_server_id[15m])
@@ -612,38 +553,34 @@ spec:
           labels: {severity: warning, origin: native, kind: member_restarting, type: cluster_health}
           annotations:
             summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} keeps restarting.'
-            description: >-
-              {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} restarted at least
-              {{ $value | printf "%.0f" }} times within an hour.
+            description: |-
+              {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} restarted at least {{ $value | printf "%.0f" }} times within an hour.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} restarted repeatedly.'
             command: journalctl -u etcd --since=-2h | etcd-monitor explain
             run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberRestarting.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
         # A lower bound on how many more voting members may fail: a member that is not scraped
         # counts as a failed voter. That is good enough for the annotations of alerts, but not
         # for their conditions.
         - record: etcd_server:failure_tolerance
-          expr: >-
+          expr: |-
             count by (cluster, job, via) (group by (cluster, job, via, server_id) (label_replace(label_join(
               etcd_server_id and on (cluster, job, instance) etcd_server_has_leader == 1
               unless on (cluster, job, instance) etcd_server_is_learner == 1
-            , "was", "", "job"), "job", "", "cluster", ".+")))
-            - floor(1 + count by (cluster, job, via) (
+            , "was", "", "job"), "job", "", "cluster", ".+"))) - floor(1 + count by (cluster, job, via) (
               (etcd_server:peer or etcd_server:member)
               unless on (cluster, job, via, server_id) label_replace(label_join(
                 etcd_server_id and on (cluster, job, instance) etcd_server_is_learner == 1
               , "was", "", "job"), "job", "", "cluster", ".+")
             ) / 2)
-
     - name: etcd-native-latency
       rules:
         # The lower bound of the bucket that holds the percentile, or the mean if it lies in that
         # bucket. etcd's buckets double from 1 ms, and interpolation would turn syncs of 65 ms into
         # 127 ms. With less than one sync in ten seconds, the percentile would be a single sample.
         - record: etcd_server:wal_fsync_seconds:p99_floor
-          expr: >-
+          expr: |-
             max by (cluster, job, via, instance, pod, member) (
               (
                 0.001 * 2 ^ (ceil(log2((
@@ -657,12 +594,11 @@ spec:
               )
               unless ignoring (source) (rate(etcd_disk_wal_fsync_duration_seconds_count[5m]) or rate(etcd_server_proposals_committed_total[5m])) < 0.1
             )
-
         # According to etcd's documentation, 10 ms is healthy. 0.1 s is the heartbeat interval, 0.5 s
         # half the election timeout. A process that gets no CPU time measures slow syncs too, so the
         # texts do not blame the disk.
         - alert: EtcdServerWALFsyncSlow
-          expr: >-
+          expr: |-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               etcd_server:wal_fsync_seconds:p99_floor >= 0.1
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
@@ -670,15 +606,13 @@ spec:
           labels: {severity: warning, origin: native, kind: wal_fsync_slow, type: high_latency}
           annotations:
             summary: 'Disk syncs on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} are slow.'
-            description: >-
-              WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} are taking over
-              {{ $value | humanizeDuration }} (p99). Below 10ms is healthy. Every write waits for a sync.
+            description: |-
+              WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} are taking over {{ $value | humanizeDuration }} (p99). Below 10ms is healthy. Every write waits for a sync.
             resolved: 'Disk syncs on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow.'
             command: etcd-monitor diagnose
             run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
         # Members whose disk is so slow that too few syncs complete to calculate a percentile.
         - record: etcd_server:wal_fsync_stuck
           expr: |-
@@ -692,7 +626,6 @@ spec:
                 or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds[5m])) > 1
               )
             , "was", "", "job"), "job", "", "cluster", ".+"))
-
         # Members whose disk can be judged.
         - record: etcd_server:wal_fsync_measurable
           expr: |-
@@ -700,16 +633,14 @@ spec:
             (min_over_time(etcd_server:has_leader[3m]) == 1 and etcd_server:has_leader and etcd_server:has_leader offset 3m)
             # A stuck disk has no percentile.
             unless etcd_server:wal_fsync_stuck
-
         # Whether syncs took over about half the critical limit in the last two minutes, 1 or 0. For the
         # default limit, the divisor makes that the bucket bound of 256 ms.
         - record: etcd_server:wal_fsync_slow:ongoing
-          expr: >-
+          expr: |-
             max by (cluster, job, via, instance, pod, member) (label_replace(label_join(
               histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[2m])) >= 0
               or histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds[2m])) >= 0
             , "was", "", "job"), "job", "", "cluster", ".+")) / 0.512 > bool 0.5
-
         # Tested in rules/tests/native_latency.yml and native_all_unseen.yml.
         - alert: EtcdServerWALFsyncSlow
           expr: |-
@@ -749,24 +680,20 @@ spec:
           labels: {severity: critical, origin: native, kind: wal_fsync_slow, type: high_latency}
           annotations:
             summary: 'Disk syncs on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} are very slow.'
-            description: >-
-              {{ if $value }}WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} are
-              taking over {{ $value | humanizeDuration }} (p99). Expect timeouts and failed
-              writes{{ else }}{{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} cannot be measured
-              right now. The alert keeps firing until recovery is confirmed{{ end }}.
+            description: |-
+              {{ if $value }}WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} are taking over {{ $value | humanizeDuration }} (p99). Expect timeouts and failed writes{{ else }}{{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} cannot be measured right now. The alert keeps firing until recovery is confirmed{{ end }}.
             resolved: 'Disk syncs on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow enough to make writes fail.'
             command: etcd-monitor diagnose
             run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
         # The most recent of the last five minutes in which the longest sync was in a bucket above
         # 1.024 s. Unlike increase(), the difference sees each sync once, at any scrape interval.
         # A minute is excluded if the member restarted, or if a defragmentation or a snapshot was
         # running during it. Only three buckets are read: they are enough, and the others would
         # make up most of the data that the query loads.
         - record: etcd_server:stall_timestamp_seconds
-          expr: >-
+          expr: |-
             max_over_time((time() * group by (cluster, job, via, instance, pod, member) (
               (
                 histogram_quantile(1,
@@ -784,12 +711,11 @@ spec:
                 sum by (cluster, job, instance) (last_over_time(grpc_server_started_total{grpc_service="etcdserverpb.Maintenance", grpc_method=~"Defragment|Snapshot"}[5m]))
                 > sum by (cluster, job, instance) (last_over_time(grpc_server_handled_total{grpc_service="etcdserverpb.Maintenance", grpc_method=~"Defragment|Snapshot"}[5m] offset 1m))
             ))[5m:1m])
-
         # This counts minutes with a stall, because one stall may delay several syncs. Each such minute
         # is recorded for five minutes, so three within an hour stay in the range until `for` has elapsed.
         # That is the `for` of the exporter's alert, which must arrive in time to mute this one.
         - alert: EtcdServerMemberStalling
-          expr: >-
+          expr: |-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               changes(etcd_server:stall_timestamp_seconds[1h]) + 1 >= 3
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
@@ -797,19 +723,16 @@ spec:
           labels: {severity: warning, origin: native, kind: member_stalling, type: high_latency}
           annotations:
             summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} keeps stalling.'
-            description: >-
-              WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} took more than
-              a second on at least {{ $value | printf "%.0f" }} occasions in the last hour. Each stall can expire leases and
-              interrupt clients.
+            description: |-
+              WAL syncs on {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} took more than a second on at least {{ $value | printf "%.0f" }} occasions in the last hour. Each stall can expire leases and interrupt clients.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} stalled repeatedly.'
             command: journalctl -u etcd --since=-1h | etcd-monitor explain
             run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberStalling.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
         # Calculated like that of the fsyncs.
         - record: etcd_server:backend_commit_seconds:p99_floor
-          expr: >-
+          expr: |-
             max by (cluster, job, via, instance, pod, member) (
               (
                 0.001 * 2 ^ (ceil(log2((
@@ -823,10 +746,9 @@ spec:
               )
               unless ignoring (source) (rate(etcd_disk_backend_commit_duration_seconds_count[5m]) or rate(etcd_server_proposals_committed_total[5m])) < 0.1
             )
-
         # According to etcd's documentation, 25 ms is healthy.
         - alert: EtcdServerBackendCommitSlow
-          expr: >-
+          expr: |-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               etcd_server:backend_commit_seconds:p99_floor >= 0.25
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
@@ -834,15 +756,13 @@ spec:
           labels: {severity: warning, origin: native, kind: backend_commit_slow, type: high_latency}
           annotations:
             summary: 'Database commits on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} are slow.'
-            description: >-
-              Commits on {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} are taking over
-              {{ $value | humanizeDuration }} (p99). Below 25ms is healthy.
+            description: |-
+              Commits on {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} are taking over {{ $value | humanizeDuration }} (p99). Below 25ms is healthy.
             resolved: 'Database commits on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow.'
             command: journalctl -u etcd --since=-30min | etcd-monitor explain
             run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBackendCommitSlow.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
         # The heartbeat interval is 0.1 s. Each peer is probed even without traffic, so no minimum
         # rate is needed. Half of the samples include setting up a connection, with DNS and TLS, so
         # the lower quartile is the median of those that measure the network. Only the lower bound of
@@ -851,7 +771,7 @@ spec:
         # probe that hung for an hour fades from it within five minutes, and `for` is longer than that.
         # keep_firing_for lasts until the fault has left the ranges of the alerts that this one mutes.
         - alert: EtcdServerPeerRoundTripSlow
-          expr: >-
+          expr: |-
             max by (cluster, via, instance, pod, member, peer) (label_replace(label_replace(label_join(
               0.0001 * 2 ^ (ceil(log2((
                 histogram_quantile(0.25, rate(etcd_network_peer_round_trip_time_seconds_bucket[5m]))
@@ -863,21 +783,18 @@ spec:
           labels: {severity: warning, origin: native, kind: peer_round_trip_slow, type: high_latency}
           annotations:
             summary: 'The network from member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} to its peer {{ $labels.peer }} is slow.'
-            description: >-
-              Most round trips from {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} to the member
-              with the ID {{ $labels.peer }} take more than {{ $value | humanizeDuration }}, including the peer's response
-              time. They must fit within the heartbeat interval (100ms by default).
+            description: |-
+              Most round trips from {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} to the member with the ID {{ $labels.peer }} take more than {{ $value | humanizeDuration }}, including the peer's response time. They must fit within the heartbeat interval (100ms by default).
             resolved: 'The network from member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} to its peer {{ $labels.peer }} was slow.'
             command: etcd-monitor diagnose
             run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdPeerRoundTripSlow.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
         # Only the leader sends heartbeats. If they are late, it is overloaded. Here and
         # for slow reads, `for` has an extra minute: the burst of one election may span
         # several scrapes.
         - alert: EtcdServerHeartbeatSendFailures
-          expr: >-
+          expr: |-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               increase(etcd_server_heartbeat_send_failures_total[5m]) > 5
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
@@ -885,25 +802,21 @@ spec:
           labels: {severity: warning, origin: native, kind: heartbeat_send_failures, type: high_latency}
           annotations:
             summary: 'Leader {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is sending heartbeats too late.'
-            description: >-
-              {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} sent {{ $value | printf "%.0f" }}
-              late heartbeats within five minutes. Its disk or CPU cannot keep up. Followers may elect a new leader.
+            description: |-
+              {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} sent {{ $value | printf "%.0f" }} late heartbeats within five minutes. Its disk or CPU cannot keep up. Followers may elect a new leader.
             resolved: 'Leader {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was sending heartbeats too late.'
             command: journalctl -u etcd --since=-30min | etcd-monitor explain
             run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerHeartbeatSendFailures.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
         # The round trip to each connected peer. A peer that is down keeps its last average, and a
         # removed one gives NaN.
         - record: etcd_server:peer_round_trip_seconds:p25
-          expr: >-
+          expr: |-
             max by (cluster, job, via, instance, server_id) (label_replace(
               histogram_quantile(0.25, rate(etcd_network_peer_round_trip_time_seconds_bucket[5m])) >= 0
               or histogram_quantile(0.25, rate(etcd_network_peer_round_trip_time_seconds[5m])) >= 0
-            , "server_id", "$1", "To", "(.*)"))
-            unless on (cluster, job, instance, server_id) label_replace(etcd_network_active_peers == 0, "server_id", "$1", "Remote", "(.*)")
-
+            , "server_id", "$1", "To", "(.*)")) unless on (cluster, job, instance, server_id) label_replace(etcd_network_active_peers == 0, "server_id", "$1", "Remote", "(.*)")
         # The longest round trip that a read through the member needs.
         # Tested in internal/tests/ruletest/regions_test.go.
         - record: etcd_server:quorum_round_trip_seconds
@@ -926,14 +839,13 @@ spec:
                 etcd_server_is_leader == 1 or (etcd_server:peer_round_trip_seconds:p25 and on (cluster, via, server_id) etcd_server:leader)
               ))
             )
-
         # etcd counts a request as slow if it takes more than 100 ms, including the up to four round
         # trips that a read waits for. If they take that long, only the slow requests that reads
         # cannot account for are counted. Health checks read without gRPC, so one a second is allowed
         # for. EtcdServerPeerRoundTripSlow judges the distance itself. A member that is starved of CPU
         # time can look distant too, which the runbook states as a limit.
         - alert: EtcdServerSlowApplies
-          expr: >-
+          expr: |-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               rate(etcd_server_slow_apply_total[5m]) > 0.1
               unless (
@@ -947,21 +859,18 @@ spec:
           labels: {severity: warning, origin: native, kind: slow_applies, type: high_latency}
           annotations:
             summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is slow to apply requests.'
-            description: >-
-              On {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }},
-              {{ $value | printf "%.2f" }} requests per second are taking more than 100ms. etcd also counts those that
-              only waited, for example for the leader or the disk.
+            description: |-
+              On {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }}, {{ $value | printf "%.2f" }} requests per second are taking more than 100ms. etcd also counts those that only waited, for example for the leader or the disk.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was slow to apply requests.'
             command: journalctl -u etcd --since=-15min | etcd-monitor explain
             run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowApplies.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
         # Each election causes a burst of slow reads. In a rolling restart, these bursts could
         # together outlast `for`. etcd asks again after half a second, which two long round trips
         # can exceed. EtcdServerPeerRoundTripSlow judges those.
         - alert: EtcdServerSlowReadIndex
-          expr: >-
+          expr: |-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               increase(etcd_server_slow_read_indexes_total[5m]) > 5
               unless on (cluster, job, instance) changes(etcd_server_leader_changes_seen_total[5m]) > 0
@@ -971,15 +880,13 @@ spec:
           labels: {severity: warning, origin: native, kind: slow_read_index, type: high_latency}
           annotations:
             summary: 'Linearizable reads through member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} are slow.'
-            description: >-
-              Within five minutes, {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} had
-              {{ $value | printf "%.0f" }} long waits for the leader to confirm a linearizable read.
+            description: |-
+              Within five minutes, {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} had {{ $value | printf "%.0f" }} long waits for the leader to confirm a linearizable read.
             resolved: 'Linearizable reads through member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow.'
             command: journalctl -u etcd --since=-30min | etcd-monitor explain
             run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerSlowReadIndex.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
     - name: etcd-native-requests
       rules:
         # Unary requests of clients. Streams are left out, because a watch that its client
@@ -987,67 +894,55 @@ spec:
         # that are nearly all 0, so only this rule reads all of them, and it keeps the failures that
         # occur.
         - record: etcd_server:grpc_responses:rate5m
-          expr: >-
+          expr: |-
             sum by (cluster, job, via, method, grpc_code) (label_replace(label_replace(label_join(
               max by (cluster, job, via, instance, grpc_service, grpc_method, grpc_code) (
                 rate(grpc_server_handled_total{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code="OK"}[5m])
                 or rate(grpc_server_handled_total{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code!="OK"}[5m]) > 0
               )
             , "was", "", "job"), "job", "", "cluster", ".+"), "method", "$1", "grpc_method", "(.*)"))
-
         # Request latency per method. etcd has these metrics only with
         # --metrics=extensive. Since 3.7 it always has a metric of its own, which
         # covers most methods. Maintenance calls such as Defragment are left out: they
         # may take long.
         - record: etcd_server:request_duration_seconds_bucket:rate5m
-          expr: >-
+          expr: |-
             sum by (cluster, job, via, method, le) (label_replace(label_replace(label_join(
               max by (cluster, job, via, instance, grpc_service, grpc_method, le) (
                 rate(grpc_server_handling_seconds_bucket{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_method!~"Defragment|Compact|Hash.*"}[5m])
               )
-            , "was", "", "job"), "job", "", "cluster", ".+"), "method", "$1", "grpc_method", "(.*)"))
-            or on (cluster, job, via)
-            sum by (cluster, job, via, method, le) (label_replace(label_replace(label_join(
+            , "was", "", "job"), "job", "", "cluster", ".+"), "method", "$1", "grpc_method", "(.*)")) or on (cluster, job, via) sum by (cluster, job, via, method, le) (label_replace(label_replace(label_join(
               max by (cluster, job, via, instance, type, success, le) (
                 rate(etcd_server_request_duration_seconds_bucket{type!~"Compact.*"}[5m])
               )
             , "was", "", "job"), "job", "", "cluster", ".+"), "method", "$1", "type", "(.*)"))
-
         # The same choice of metrics for native histograms. max() ignores those, so avg()
         # merges what two replicas of Prometheus have stored.
         - record: etcd_server:request_duration_seconds:p99
-          expr: >-
-            histogram_quantile(0.99, etcd_server:request_duration_seconds_bucket:rate5m)
-            or on (cluster, job, via)
-            histogram_quantile(0.99, sum by (cluster, job, via, method) (label_replace(label_replace(label_join(
+          expr: |-
+            histogram_quantile(0.99, etcd_server:request_duration_seconds_bucket:rate5m) or on (cluster, job, via) histogram_quantile(0.99, sum by (cluster, job, via, method) (label_replace(label_replace(label_join(
               avg by (cluster, job, via, instance, grpc_service, grpc_method) (
                 rate(grpc_server_handling_seconds{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_method!~"Defragment|Compact|Hash.*"}[5m])
               )
-            , "was", "", "job"), "job", "", "cluster", ".+"), "method", "$1", "grpc_method", "(.*)")))
-            or on (cluster, job, via)
-            histogram_quantile(0.99, sum by (cluster, job, via, method) (label_replace(label_replace(label_join(
+            , "was", "", "job"), "job", "", "cluster", ".+"), "method", "$1", "grpc_method", "(.*)"))) or on (cluster, job, via) histogram_quantile(0.99, sum by (cluster, job, via, method) (label_replace(label_replace(label_join(
               avg by (cluster, job, via, instance, type, success) (
                 rate(etcd_server_request_duration_seconds{type!~"Compact.*"}[5m])
               )
             , "was", "", "job"), "job", "", "cluster", ".+"), "method", "$1", "type", "(.*)")))
-
         # Whether request latency is measured, 1 or 0. Where this is 0, the next alert
         # cannot fire.
         - record: etcd_server:request_duration_measured
-          expr: >-
-            group by (cluster, job, via) (etcd_server:request_duration_seconds:p99)
-            or on (cluster, job, via) 0 * group by (cluster, job, via) (etcd_server:member)
-
+          expr: |-
+            group by (cluster, job, via) (etcd_server:request_duration_seconds:p99) or on (cluster, job, via) 0 * group by (cluster, job, via) (etcd_server:member)
         # Requests per second by method, which the rules cannot get from native histograms.
         - record: etcd_server:grpc_method_requests:rate5m
-          expr: >-
+          expr: |-
             sum by (cluster, job, via, method) (etcd_server:grpc_responses:rate5m)
-
         # Less than one request per second is too little for a percentile. What etcd 3.7
         # calls ReadonlyTxn is a Txn to gRPC. etcd's histogram has the same buckets as that of
         # syncs, so the limit is compared with the lower bound of the percentile's bucket.
         - alert: EtcdServerGRPCRequestsSlow
-          expr: >-
+          expr: |-
             max by (cluster, via, method) (label_replace(label_join(
               etcd_server:request_duration_seconds:p99
               and 0.001 * 2 ^ (ceil(log2(etcd_server:request_duration_seconds:p99 / 0.001)) - 1) >= 1
@@ -1061,61 +956,50 @@ spec:
           labels: {severity: warning, origin: native, kind: latency_high, type: high_latency}
           annotations:
             summary: '{{ $labels.method }} requests to etcd cluster {{ $labels.cluster }} are slow.'
-            description: >-
-              The 99th percentile latency of {{ $labels.method }} requests to {{ $labels.cluster }} is
-              {{ $value | printf "%.3g" | humanizeDuration }}.
+            description: |-
+              The 99th percentile latency of {{ $labels.method }} requests to {{ $labels.cluster }} is {{ $value | printf "%.3g" | humanizeDuration }}.
             resolved: '{{ $labels.method }} requests to etcd cluster {{ $labels.cluster }} were slow.'
             command: etcd-monitor diagnose
             run_on: any etcd host in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
         - record: etcd_server:grpc_requests:rate5m
-          expr: >-
+          expr: |-
             sum by (cluster, job, via) (etcd_server:grpc_responses:rate5m)
-
         # Requests that failed because of etcd. Errors that clients cause themselves,
         # such as FailedPrecondition, do not count. etcd 3.5 and 3.6 may report a cancelled
         # request as Unknown, which still counts because real timeouts may have that code too.
         - record: etcd_server:grpc_errors:rate5m
-          expr: >-
+          expr: |-
             sum by (cluster, job, via) (
               etcd_server:grpc_responses:rate5m{grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss"}
-            )
-            or 0 * group by (cluster, job, via) (etcd_server:grpc_responses:rate5m)
-
+            ) or 0 * group by (cluster, job, via) (etcd_server:grpc_responses:rate5m)
         - record: etcd_server:grpc_errors:ratio5m
           expr: etcd_server:grpc_errors:rate5m / on (cluster, job, via) etcd_server:grpc_requests:rate5m
-
         # Objective: 99.9 % over 30 days. At 14.4 times the allowed failure rate, one hour uses up 2 %
         # of the error budget. The short window ends the alert soon after the problem does.
         - record: etcd_server:grpc_errors:fast_burn
-          expr: >-
-            etcd_server:grpc_errors:ratio5m > 0.0144
-            and on (cluster, job, via) sum_over_time(etcd_server:grpc_errors:rate5m[1h]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[1h]) > 0.0144
-
+          expr: |-
+            etcd_server:grpc_errors:ratio5m > 0.0144 and on (cluster, job, via) sum_over_time(etcd_server:grpc_errors:rate5m[1h]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[1h]) > 0.0144
         # Clusters with a member that was scraped in the last hour, and is not now, although its peers are
         # connected to it. Its requests may be the ones that fail.
         - record: etcd_server:requests_unseen
-          expr: >-
+          expr: |-
             group by (cluster, job, via) (label_replace(label_join(
               last_over_time(etcd_server_id[1h])
               unless on (cluster, job, server_id) etcd_server_id
               and on (cluster, job, server_id) label_replace(etcd_network_active_peers == 1, "server_id", "$1", "Remote", "(.*)")
             , "was", "", "job"), "job", "", "cluster", ".+"))
-
         # Whether requests failed at half that rate or more in the last two minutes, 1 or 0. That is unknown
         # if a member that had failures can no longer be scraped.
         - record: etcd_server:grpc_errors:ongoing
-          expr: >-
+          expr: |-
             sum by (cluster, job, via) (label_replace(label_join(
               rate(grpc_server_handled_total{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss"}[2m])
-            , "was", "", "job"), "job", "", "cluster", ".+")) > bool on (cluster, job, via) 0.0072 * etcd_server:grpc_requests:rate5m
-            unless on (cluster, job, via) label_replace(label_join(
+            , "was", "", "job"), "job", "", "cluster", ".+")) > bool on (cluster, job, via) 0.0072 * etcd_server:grpc_requests:rate5m unless on (cluster, job, via) label_replace(label_join(
               rate(grpc_server_handled_total{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss"}[5m]) > 0
               unless on (cluster, job, instance) grpc_server_handled_total{grpc_type="unary", grpc_code="OK"}
             , "was", "", "job"), "job", "", "cluster", ".+")
-
         # Tested in rules/tests/native_requests.yml.
         - alert: EtcdServerGRPCErrorBudgetBurn
           expr: |-
@@ -1159,20 +1043,17 @@ spec:
           labels: {severity: critical, origin: native, kind: grpc_error_budget_burn, type: errors}
           annotations:
             summary: 'Requests to etcd cluster {{ $labels.cluster }} are failing.'
-            description: >-
-              {{ if $value }}In the last five minutes, {{ $value | printf "%.3g" | humanizePercentage }} of the requests to
-              {{ $labels.cluster }} failed. The objective allows 0.1%{{ else }}{{ $labels.cluster }} cannot be measured right now. The alert keeps firing until recovery is
-              confirmed{{ end }}.
+            description: |-
+              {{ if $value }}In the last five minutes, {{ $value | printf "%.3g" | humanizePercentage }} of the requests to {{ $labels.cluster }} failed. The objective allows 0.1%{{ else }}{{ $labels.cluster }} cannot be measured right now. The alert keeps firing until recovery is confirmed{{ end }}.
             resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} were failing.'
             command: etcd-monitor diagnose
             run_on: any etcd host in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
         # 5 % of the error budget in six hours, or 10 % in a day, if requests have been recorded for
         # that long.
         - record: etcd_server:grpc_errors:slow_burn
-          expr: >-
+          expr: |-
             (
               sum_over_time(etcd_server:grpc_errors:rate5m[30m]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[30m]) > 0.006
               and sum_over_time(etcd_server:grpc_errors:rate5m[6h]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[6h]) > 0.006
@@ -1182,17 +1063,14 @@ spec:
               and sum_over_time(etcd_server:grpc_errors:rate5m[1d]) / on (cluster, job, via) sum_over_time(etcd_server:grpc_requests:rate5m[1d]) > 0.003
               and on (cluster, job, via) last_over_time(etcd_server:grpc_requests:rate5m[10m] offset 1d)
             )
-
         # An outage that had its own alert stays in the long windows after its repair. It
         # counts only if the failures go on.
         - alert: EtcdServerGRPCErrorsSlowBurn
-          expr: >-
+          expr: |-
             max by (cluster, via) (label_replace(label_join(
               etcd_server:grpc_errors:slow_burn
               and on (cluster, job, via) etcd_server:grpc_requests:rate5m > 1
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
-            unless on (cluster, via) last_over_time(ALERTS{origin="native",kind=~"quorum_lost|cluster_unreachable|alarm_active",severity!="none",alertstate="firing"}[5m])
-            unless on (cluster, via) (
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")) unless on (cluster, via) last_over_time(ALERTS{origin="native",kind=~"quorum_lost|cluster_unreachable|alarm_active",severity!="none",alertstate="firing"}[5m]) unless on (cluster, via) (
               label_replace(label_join(
                 etcd_server:grpc_errors:rate5m <= 0.003 * etcd_server:grpc_requests:rate5m
               , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
@@ -1202,15 +1080,13 @@ spec:
           labels: {severity: warning, origin: native, kind: grpc_errors_slow_burn, type: errors}
           annotations:
             summary: 'Failed requests to etcd cluster {{ $labels.cluster }} are using up the error budget.'
-            description: >-
-              In recent hours, {{ $value | printf "%.3g" | humanizePercentage }} of the requests to {{ $labels.cluster }}
-              failed. At this rate, the month's error budget (0.1% of requests) will be used up within days.
+            description: |-
+              In recent hours, {{ $value | printf "%.3g" | humanizePercentage }} of the requests to {{ $labels.cluster }} failed. At this rate, the month's error budget (0.1% of requests) will be used up within days.
             resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} failed over several hours.'
             command: etcd-monitor diagnose
             run_on: any etcd host in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorsSlowBurn.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
     # Slow writes, which etcd measures since 3.7, or with --metrics=extensive. They are counted, because
     # a client that waits for each slow write stays below the minimum rate of EtcdServerGRPCRequestsSlow.
     - name: etcd-native-writes
@@ -1218,7 +1094,7 @@ spec:
         # All writes, and those within a second. To gRPC, a Txn may also be a read, so those are kept apart
         # by the label op. Prometheus 3 writes the bound 1 as 1.0.
         - record: etcd_server:write_duration_seconds_bucket:rate5m
-          expr: >-
+          expr: |-
             max by (cluster, job, via, instance, op, le) (label_replace(label_join(
               sum by (cluster, job, via, instance, le) (max by (cluster, job, via, instance, type, success, le) (
                 rate(etcd_server_request_duration_seconds_bucket{type=~"Put|DeleteRange|Txn", le=~"1[.]024|[+]Inf"}[5m])
@@ -1228,18 +1104,13 @@ spec:
                 rate(grpc_server_handling_seconds_bucket{grpc_service="etcdserverpb.KV", grpc_method=~"Put|DeleteRange|Txn", le=~"1|1[.]0|[+]Inf"}[5m])
               ), "op", "transaction", "grpc_method", "Txn"))
             , "was", "", "job"), "job", "", "cluster", ".+"))
-
         - record: etcd_server:writes_slow:rate5m
-          expr: >-
-            max by (cluster, job, via, instance, op) (etcd_server:write_duration_seconds_bucket:rate5m{le="+Inf"})
-            - max by (cluster, job, via, instance, op) (etcd_server:write_duration_seconds_bucket:rate5m{le!="+Inf"})
-
+          expr: |-
+            max by (cluster, job, via, instance, op) (etcd_server:write_duration_seconds_bucket:rate5m{le="+Inf"}) - max by (cluster, job, via, instance, op) (etcd_server:write_duration_seconds_bucket:rate5m{le!="+Inf"})
         # The second half makes the same choice of metrics for native histograms.
         - record: etcd_server:writes_slow:ratio5m
-          expr: >-
-            etcd_server:writes_slow:rate5m / on (cluster, job, via, instance, op) etcd_server:write_duration_seconds_bucket:rate5m{le="+Inf"}
-            or on (cluster, job, via, instance)
-            max by (cluster, job, via, instance, op) (label_replace(label_join(
+          expr: |-
+            etcd_server:writes_slow:rate5m / on (cluster, job, via, instance, op) etcd_server:write_duration_seconds_bucket:rate5m{le="+Inf"} or on (cluster, job, via, instance) max by (cluster, job, via, instance, op) (label_replace(label_join(
               1 - histogram_fraction(0, 1.024,
                 sum by (cluster, job, via, instance) (rate(etcd_server_request_duration_seconds{type=~"Put|DeleteRange|Txn"}[5m]))
                 or on (cluster, job, via, instance)
@@ -1248,12 +1119,11 @@ spec:
                 , "op", "transaction", "grpc_method", "Txn"))
               )
             , "was", "", "job"), "job", "", "cluster", ".+"))
-
         # Each member is judged separately, because a client sticks to one member, but a cluster gets
         # one alert. In a nearly idle cluster, one or two slow writes in five minutes are not enough.
         # With native histograms, the number of proposals replaces the number of writes.
         - alert: EtcdServerWritesSlow
-          expr: >-
+          expr: |-
             max by (cluster, via) (label_replace(label_join(
               etcd_server:writes_slow:ratio5m > 0.1
               unless on (cluster, via, instance) max_over_time(etcd_disk_defrag_inflight[6m]) == 1
@@ -1269,15 +1139,13 @@ spec:
           labels: {severity: warning, origin: native, kind: writes_slow, type: high_latency}
           annotations:
             summary: 'Writes to etcd cluster {{ $labels.cluster }} are slow.'
-            description: >-
-              On the slowest member of {{ $labels.cluster }}, {{ $value | printf "%.3g" | humanizePercentage }} of recent writes or
-              transactions took more than a second.
+            description: |-
+              On the slowest member of {{ $labels.cluster }}, {{ $value | printf "%.3g" | humanizePercentage }} of recent writes or transactions took more than a second.
             resolved: 'Writes to etcd cluster {{ $labels.cluster }} were slow.'
             command: etcd-monitor diagnose
             run_on: any etcd host in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWritesSlow.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
     - name: etcd-native-raft
       rules:
         # Each member counts the writes that wait for it. The minimum over three
@@ -1285,7 +1153,7 @@ spec:
         # `for` of two minutes keeps the first scrape of a new member from firing.
         # During a defragmentation, all writes wait.
         - alert: EtcdServerProposalsPending
-          expr: >-
+          expr: |-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               min_over_time(etcd_server_proposals_pending[3m]) > 100
               unless on (cluster, job, instance) etcd_disk_defrag_inflight == 1
@@ -1294,19 +1162,16 @@ spec:
           labels: {severity: warning, origin: native, kind: proposals_pending, type: proposal_queue}
           annotations:
             summary: 'Writes are queuing up on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }}.'
-            description: >-
-              At least {{ $value | printf "%.0f" }} writes are persistently pending on
-              {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }}.
+            description: |-
+              At least {{ $value | printf "%.0f" }} writes are persistently pending on {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }}.
             resolved: 'Writes were queuing up on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }}.'
             command: etcd-monitor diagnose
             run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsPending.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
         # Whether proposals failed in the last two minutes, 1 or 0.
         - record: etcd_server:proposals_failing:ongoing
           expr: max by (cluster, job, via, instance, pod, member) (rate(etcd_server_proposals_failed_total[2m])) > bool 0
-
         # Without a leader all proposals fail, and EtcdServerQuorumLost or
         # EtcdServerMemberNoLeader fires.
         # Each election causes a burst of failures. In a rolling restart, these bursts could
@@ -1330,20 +1195,18 @@ spec:
           labels: {severity: warning, origin: native, kind: proposals_failing, type: proposal_queue}
           annotations:
             summary: 'Writes through member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} are failing.'
-            description: >-
-              {{ $value | printf "%.0f" }} proposals through {{ or $labels.member $labels.pod $labels.instance }} in
-              {{ $labels.cluster }} failed within five minutes, although the member has a leader.
+            description: |-
+              {{ $value | printf "%.0f" }} proposals through {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} failed within five minutes, although the member has a leader.
             resolved: 'Writes through member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were failing.'
             command: journalctl -u etcd --since=-15min | etcd-monitor explain
             run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsFailing.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
         # The limit is a fifth of the backlog of 5000 at which etcd rejects writes. Both
         # values come from one scrape of one process, so they are consistent. During a
         # defragmentation nothing is applied.
         - alert: EtcdServerApplyLag
-          expr: >-
+          expr: |-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               last_over_time(etcd_server_proposals_committed_total[3m]) - last_over_time(etcd_server_proposals_applied_total[3m]) > 1000
               unless on (cluster, job, instance) last_over_time(etcd_disk_defrag_inflight[3m]) == 1
@@ -1352,20 +1215,18 @@ spec:
           labels: {severity: warning, origin: native, kind: apply_lag, type: proposal_queue}
           annotations:
             summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} cannot apply writes fast enough.'
-            description: >-
-              {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} has a backlog of
-              {{ $value | printf "%.0f" }} committed entries that it has not applied. At 5000, it will reject writes.
+            description: |-
+              {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} has a backlog of {{ $value | printf "%.0f" }} committed entries that it has not applied. At 5000, it will reject writes.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} did not apply writes fast enough.'
             command: journalctl -u etcd --since=-15min | etcd-monitor explain
             run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdApplyLag.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
         # The series appears with the first failure, so increase() sees only the
         # second. A snapshot that is sent at the second attempt therefore fires
         # nothing.
         - alert: EtcdServerSnapshotSendFailing
-          expr: >-
+          expr: |-
             max by (cluster, via, instance, pod, member, peer) (label_replace(label_replace(label_join(
               increase(etcd_network_snapshot_send_failures[15m]) > 0
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"), "peer", "$1", "To", "(.*)"))
@@ -1373,21 +1234,19 @@ spec:
           labels: {severity: warning, origin: native, kind: snapshot_send_failing, type: proposal_queue}
           annotations:
             summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} cannot send a snapshot to {{ $labels.peer }}.'
-            description: >-
-              {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} has recently failed to send
-              a snapshot to the member with the ID {{ $labels.peer }}, which cannot catch up without it.
+            description: |-
+              {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} has recently failed to send a snapshot to the member with the ID {{ $labels.peer }}, which cannot catch up without it.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} failed to send a snapshot to {{ $labels.peer }}.'
             command: journalctl -u etcd | grep -E 'snapshot' | tail -20
             run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerSnapshotSendFailing.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
     - name: etcd-native-database
       rules:
         # A quota of -1 means none. etcd compares the quota with the size of the file,
         # free pages included.
         - alert: EtcdServerDatabaseNearQuota
-          expr: >-
+          expr: |-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               last_over_time(etcd_mvcc_db_total_size_in_bytes[3m]) / (last_over_time(etcd_server_quota_backend_bytes[3m]) > 0) > 0.8
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
@@ -1395,15 +1254,13 @@ spec:
           labels: {severity: warning, origin: native, kind: database_near_quota, type: disk_usage}
           annotations:
             summary: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is close to its quota.'
-            description: >-
-              {{ or $labels.member $labels.pod $labels.instance }} is at {{ $value | printf "%.3g" | humanizePercentage }} of
-              its quota. At 100%, {{ $labels.cluster }} will reject writes.
+            description: |-
+              {{ or $labels.member $labels.pod $labels.instance }} is at {{ $value | printf "%.3g" | humanizePercentage }} of its quota. At 100%, {{ $labels.cluster }} will reject writes.
             resolved: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was close to its quota.'
             command: etcd-monitor diagnose
             run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
         # This also fires together with EtcdServerAlarmActive, whose metric is lost when the members restart.
         # Tested in rules/tests/native_space.yml and native_all_unseen.yml.
         - alert: EtcdServerDatabaseNearQuota
@@ -1430,21 +1287,17 @@ spec:
           labels: {severity: critical, origin: native, kind: database_near_quota, type: disk_usage}
           annotations:
             summary: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} has almost reached its quota.'
-            description: >-
-              {{ if $value }}{{ or $labels.member $labels.pod $labels.instance }} is at
-              {{ $value | printf "%.3g" | humanizePercentage }} of its quota. At 100%, {{ $labels.cluster }} will
-              reject writes{{ else }}{{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} cannot be measured
-              right now. The alert keeps firing until recovery is confirmed{{ end }}.
+            description: |-
+              {{ if $value }}{{ or $labels.member $labels.pod $labels.instance }} is at {{ $value | printf "%.3g" | humanizePercentage }} of its quota. At 100%, {{ $labels.cluster }} will reject writes{{ else }}{{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} cannot be measured right now. The alert keeps firing until recovery is confirmed{{ end }}.
             resolved: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} had almost reached its quota.'
             command: etcd-monitor diagnose
             run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
         # The minimum applies to the space that a defragmentation would free: small
         # databases do not matter, and a large file may be nearly empty.
         - alert: EtcdServerDatabaseFragmented
-          expr: >-
+          expr: |-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               (last_over_time(etcd_mvcc_db_total_size_in_bytes[5m]) - last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[5m]) > 200 * 1024 * 1024)
               and 1 - last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[5m]) / last_over_time(etcd_mvcc_db_total_size_in_bytes[5m]) > 0.5
@@ -1453,15 +1306,13 @@ spec:
           labels: {severity: info, origin: native, kind: database_fragmented, type: disk_usage}
           annotations:
             summary: 'More than half of the database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is free space.'
-            description: >-
-              Defragmenting {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} would free
-              {{ $value | humanize1024 }}B.
+            description: |-
+              Defragmenting {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} would free {{ $value | humanize1024 }}B.
             resolved: 'Much of the database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was free space.'
             command: etcd-monitor diagnose
             run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
         # Since etcd 3.6, etcd_debugging_server_alarms goes up each time an alarm is
         # raised, once for every write in flight, but down by only one when it is
         # disarmed. So it stays above 0 until the member restarts, and then it is gone
@@ -1492,7 +1343,6 @@ spec:
             and on (cluster, job, instance) sum by (cluster, job, instance) (etcd_debugging_server_alarms) > 0
         - record: etcd_server:alarms
           expr: sum by (cluster, job, instance) (etcd_debugging_server_alarms)
-
         # Within one process, the alarm count falls only when the alarm is disarmed, and rises again if
         # the alarm is raised again. This records the count that remains after a fall.
         - record: etcd_server:alarm_disarmed
@@ -1506,7 +1356,6 @@ spec:
             )
             # A fall across a restart proves nothing.
             unless on (cluster, job, instance) (resets(process_cpu_seconds_total[20m]) > 0 or resets(etcd_mvcc_put_total[20m]) > 0)
-
         # etcd rejects every put while either alarm is active, so a successful put proves that the alarm
         # was disarmed. That also works if a fall of the count was hidden by a rise between the same two
         # scrapes.
@@ -1520,7 +1369,6 @@ spec:
               # The count has fallen, so the alarm was disarmed.
               unless on (cluster, job, instance, server_id, alarm_type) etcd_server:alarm_disarmed
             , "was", "", "job"), "job", "", "cluster", ".+"), "alarm", "$1", "alarm_type", "(.*)"))
-
         # Tested in rules/tests/native_space.yml and native_space_alarms.yml.
         - alert: EtcdServerAlarmActive
           expr: |-
@@ -1543,24 +1391,16 @@ spec:
           labels: {severity: critical, origin: native, kind: alarm_active, type: system_alarm}
           annotations:
             summary: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} became full{{ else }}The {{ $labels.alarm }} alarm is active in etcd cluster {{ $labels.cluster }}{{ end }}.'
-            description: >-
-              {{ $labels.cluster }} rejects writes until the {{ $labels.alarm }} alarm on {{ $labels.server_id }} is disarmed.
-              {{- if eq $labels.alarm "NOSPACE" }} {{- range printf
-              "max(etcd_mvcc_db_total_size_in_bytes and on (cluster, job, instance) (etcd_debugging_server_alarms{cluster=%q} or etcd_debugging_server_alarms{job=%q,server_id=%q}))"
-              $labels.cluster $labels.cluster $labels.server_id | query }} Size: {{ .Value | humanize1024 }}B {{- range printf
-              "min(etcd_server_quota_backend_bytes > 0 and on (cluster, job, instance) (etcd_debugging_server_alarms{cluster=%q} or etcd_debugging_server_alarms{job=%q,server_id=%q}))"
-              $labels.cluster $labels.cluster $labels.server_id | query }}, quota:
-              {{ .Value | humanize1024 }}B{{ end }}.{{ end }} Reclaim space if needed, then disarm the alarm {{- else }} Do not disarm it until the cause is
-              fixed{{ end }}.
+            description: |-
+              {{ $labels.cluster }} rejects writes until the {{ $labels.alarm }} alarm on {{ $labels.server_id }} is disarmed. {{- if eq $labels.alarm "NOSPACE" }} {{- range printf "max(etcd_mvcc_db_total_size_in_bytes and on (cluster, job, instance) (etcd_debugging_server_alarms{cluster=%q} or etcd_debugging_server_alarms{job=%q,server_id=%q}))" $labels.cluster $labels.cluster $labels.server_id | query }} Size: {{ .Value | humanize1024 }}B {{- range printf "min(etcd_server_quota_backend_bytes > 0 and on (cluster, job, instance) (etcd_debugging_server_alarms{cluster=%q} or etcd_debugging_server_alarms{job=%q,server_id=%q}))" $labels.cluster $labels.cluster $labels.server_id | query }}, quota: {{ .Value | humanize1024 }}B{{ end }}.{{ end }} Reclaim space if needed, then disarm the alarm {{- else }} Do not disarm it until the cause is fixed{{ end }}.
             resolved: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} was full{{ else }}The {{ $labels.alarm }} alarm was active in etcd cluster {{ $labels.cluster }}{{ end }}.'
             command: etcd-monitor diagnose
             run_on: any etcd host in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
         # Every member applies every put, so all of them have the same keys.
         - alert: EtcdServerKeysGrowth
-          expr: >-
+          expr: |-
             max by (cluster, via) (label_replace(label_join(
               last_over_time(etcd_debugging_mvcc_keys_total[5m]) > 100000
               and last_over_time(etcd_debugging_mvcc_keys_total[5m]) > 2 * last_over_time(etcd_debugging_mvcc_keys_total[3m] offset 1d)
@@ -1569,18 +1409,17 @@ spec:
           labels: {severity: info, origin: native, kind: keys_growth, type: disk_usage}
           annotations:
             summary: 'The number of keys in etcd cluster {{ $labels.cluster }} has doubled within a day.'
-            description: >-
+            description: |-
               {{ $labels.cluster }} has {{ $value | printf "%.0f" }} keys, more than twice as many as a day ago.
             resolved: 'etcd cluster {{ $labels.cluster }} had many more keys than a day before.'
             command: etcd-monitor diagnose
             run_on: any etcd host in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerKeysGrowth.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
         # An expired lease is revoked on every member, so the revocations already
         # include the expired leases.
         - alert: EtcdServerLeaseExplosion
-          expr: >-
+          expr: |-
             max by (cluster, via) (label_replace(label_join(
               increase(etcd_debugging_lease_granted_total[1h]) - increase(etcd_debugging_lease_revoked_total[1h]) > 100000
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
@@ -1588,54 +1427,32 @@ spec:
           labels: {severity: warning, origin: native, kind: lease_explosion, type: resource}
           annotations:
             summary: 'Leases are piling up in etcd cluster {{ $labels.cluster }}.'
-            description: >-
-              {{ $labels.cluster }} has {{ $value | printf "%.0f" }} more leases than an hour ago. Clients may be creating leases
-              without reusing or revoking them.
+            description: |-
+              {{ $labels.cluster }} has {{ $value | printf "%.0f" }} more leases than an hour ago. Clients may be creating leases without reusing or revoking them.
             resolved: 'Leases were piling up in etcd cluster {{ $labels.cluster }}.'
             command: etcd-monitor ctl --local lease list | head -1
             run_on: any etcd host in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaseExplosion.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
-        # Never sent to anyone. Alertmanager uses it to mute other alerts for the
-        # member, which does not respond until it is finished.
-        - alert: EtcdServerDefragRunning
-          expr: >-
-            max by (cluster, via, instance, pod, member) (label_replace(label_join(
-              etcd_disk_defrag_inflight
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")) == 1
-          labels: {severity: none, origin: native, kind: defrag_running, type: disk_usage}
-          annotations:
-            summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is being defragmented.'
-            description: >-
-              {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} will not respond until its
-              defragmentation has finished.
-            runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDefragRunning.md
-            dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
     # When the database will reach its quota.
     - name: etcd-native-growth
       rules:
         # The file, and the part of it in use, as fractions of the quota.
         # etcd-monitor.rules.yml has the same records as this group, and explains them.
         - record: etcd_server:db_file_ratio
-          expr: >-
+          expr: |-
             max by (cluster, job, via, instance, pod, member) (label_replace(label_join(
               last_over_time(etcd_mvcc_db_total_size_in_bytes[5m]) / (last_over_time(etcd_server_quota_backend_bytes[5m]) > 0)
             , "was", "", "job"), "job", "", "cluster", ".+"))
-
         - record: etcd_server:db_data_ratio
-          expr: >-
+          expr: |-
             max by (cluster, job, via, instance, pod, member) (label_replace(label_join(
               last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[5m]) / (last_over_time(etcd_server_quota_backend_bytes[5m]) > 0)
             , "was", "", "job"), "job", "", "cluster", ".+"))
-
         - record: etcd_server:db_file_burst_ratio
           expr: etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[8m])
-
         - record: etcd_server:db_data_burst_ratio
           expr: etcd_server:db_data_ratio - min_over_time(etcd_server:db_data_ratio[8m])
-
         # Tested in rules/tests/native_growth.yml and native_growth_loads.yml.
         - record: etcd_server:db_overflow_ratio
           expr: |-
@@ -1654,7 +1471,6 @@ spec:
             )
             # All other members get the value 0.
             or on (cluster, job, via, instance, pod, member) 0 * etcd_server:db_data_ratio
-
         # Tested in rules/tests/native_growth_filling.yml and internal/tests/ruletest/filling_test.go.
         - record: etcd_server:db_fast_fill_seconds
           expr: |-
@@ -1675,7 +1491,6 @@ spec:
               and etcd_server:db_data_ratio - min_over_time(etcd_server:db_data_ratio[20m])
                 - max_over_time(etcd_server:db_data_burst_ratio[13m]) > (1 - etcd_server:db_data_ratio) / 8
             )
-
         # Tested in rules/tests/native_growth_filling.yml, native_growth.yml and native_growth_loads.yml.
         - record: etcd_server:db_filling_seconds
           expr: |-
@@ -1711,12 +1526,9 @@ spec:
               # It continues until the file shrinks.
               or (etcd_server:db_filling_seconds unless etcd_server:db_file_ratio < 0.9 * max_over_time(etcd_server:db_file_ratio[8m]))
             )
-
         - record: etcd_server:db_growth_paused
-          expr: >-
-            max_over_time(etcd_server:db_data_burst_ratio[5m]) < max_over_time(etcd_server:db_data_burst_ratio[2h]) / 5
-            and etcd_server:db_file_burst_ratio == 0
-
+          expr: |-
+            max_over_time(etcd_server:db_data_burst_ratio[5m]) < max_over_time(etcd_server:db_data_burst_ratio[2h]) / 5 and etcd_server:db_file_burst_ratio == 0
         # Tested in rules/tests/native_growth_filling.yml.
         - record: etcd_server:db_growth_undone
           expr: |-
@@ -1727,30 +1539,22 @@ spec:
             and etcd_server:db_file_ratio <= 0.95
             # Regular batches have been leaving more and more data behind.
             unless min_over_time(etcd_server:db_data_ratio[2h]) - min_over_time(etcd_server:db_data_ratio[6h]) > (1 - etcd_server:db_data_ratio) / 48
-
         # Tested in rules/tests/native_growth.yml and native_growth_filling.yml.
         - alert: EtcdServerDatabaseFillingUp
-          expr: >-
+          expr: |-
             min by (cluster, via, instance, pod, member) (label_replace(label_join(
               round(etcd_server:db_filling_seconds unless etcd_server:db_growth_undone, 60)
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           labels: {severity: warning, origin: native, kind: database_filling_up, type: disk_usage}
           annotations:
             summary: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is filling up.'
-            description: >-
-              {{ if $value }}{{ if printf "etcd_server:db_growth_paused{cluster=%q,instance=%q} or etcd_server:db_growth_paused{job=%q,instance=%q}"
-              $labels.cluster $labels.instance $labels.cluster $labels.instance | query -}}
-              The growth has paused. If it resumes,{{ else }}At its recent growth rate,{{ end }}
-              {{ or $labels.member $labels.pod $labels.instance }} will reach its quota in about
-              {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }}
-              {{- else }}{{ or $labels.member $labels.pod $labels.instance }} has little or no room left{{ end }}.
-              At the quota, {{ $labels.cluster }} will reject writes.
+            description: |-
+              {{ if $value }}{{ if printf "etcd_server:db_growth_paused{cluster=%q,instance=%q} or etcd_server:db_growth_paused{job=%q,instance=%q}" $labels.cluster $labels.instance $labels.cluster $labels.instance | query -}} The growth has paused. If it resumes,{{ else }}At its recent growth rate,{{ end }} {{ or $labels.member $labels.pod $labels.instance }} will reach its quota in about {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }} {{- else }}{{ or $labels.member $labels.pod $labels.instance }} has little or no room left{{ end }}. At the quota, {{ $labels.cluster }} will reject writes.
             resolved: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was filling up.'
             command: etcd-monitor ctl --local census --live=30s
             run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
         # Tested in rules/tests/native_growth_filling.yml.
         - record: etcd_server:db_seconds_left
           expr: |-
@@ -1759,7 +1563,6 @@ spec:
             # The file is over half the quota, and is still growing.
             and etcd_server:db_file_ratio > 0.5
             and etcd_server:db_file_ratio > etcd_server:db_file_ratio offset 3m
-
         # Databases for which the page must continue.
         # Tested in rules/tests/native_growth_filling.yml.
         - record: etcd_server:db_endangered
@@ -1768,7 +1571,6 @@ spec:
             etcd_server:db_file_ratio > 0.95
             # Little time was left just now, as between two batches of writes.
             or (etcd_server:db_file_ratio > 0.5 and min_over_time(etcd_server:db_filling_seconds[6m]) < 15 * 60 unless etcd_server:db_growth_undone)
-
         # Tested in rules/tests/native_growth_filling.yml.
         - alert: EtcdServerDatabaseFillingUp
           expr: |-
@@ -1793,21 +1595,17 @@ spec:
           labels: {severity: critical, origin: native, kind: database_filling_up, type: disk_usage}
           annotations:
             summary: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is about to reach its quota.'
-            description: >-
-              {{ if $value }}At its recent growth rate, {{ or $labels.member $labels.pod $labels.instance }} will be full in about
-              {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }}{{ else }}Recovery of
-              {{ or $labels.member $labels.pod $labels.instance }} has not been confirmed{{ end }}. At the quota, {{ $labels.cluster }}
-              will reject writes.
+            description: |-
+              {{ if $value }}At its recent growth rate, {{ or $labels.member $labels.pod $labels.instance }} will be full in about {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }}{{ else }}Recovery of {{ or $labels.member $labels.pod $labels.instance }} has not been confirmed{{ end }}. At the quota, {{ $labels.cluster }} will reject writes.
             resolved: 'The database on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was about to reach its quota.'
             command: etcd-monitor ctl --local census --live=30s
             run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
     - name: etcd-native-resources
       rules:
         - alert: EtcdServerFileDescriptorsNearLimit
-          expr: >-
+          expr: |-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               last_over_time(process_open_fds[3m]) / last_over_time(process_max_fds[3m]) > 0.8
               and on (cluster, job, instance) last_over_time(etcd_server_id[3m])
@@ -1816,19 +1614,17 @@ spec:
           labels: {severity: warning, origin: native, kind: file_descriptors_near_limit, type: resource}
           annotations:
             summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is running out of file descriptors.'
-            description: >-
-              {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} is using
-              {{ $value | printf "%.3g" | humanizePercentage }} of its file descriptors. At 100%, it will reject connections.
+            description: |-
+              {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} is using {{ $value | printf "%.3g" | humanizePercentage }} of its file descriptors. At 100%, it will reject connections.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was running out of file descriptors.'
             command: etcd-monitor diagnose
             run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFileDescriptorsNearLimit.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
         # Silent for members that do not report how many CPUs they may use (builds
         # before 3.6).
         - alert: EtcdServerCPUHigh
-          expr: >-
+          expr: |-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               rate(process_cpu_seconds_total[5m]) / last_over_time(go_sched_gomaxprocs_threads[3m]) > 0.9
               and on (cluster, job, instance) last_over_time(etcd_server_id[3m])
@@ -1837,20 +1633,17 @@ spec:
           labels: {severity: warning, origin: native, kind: cpu_high, type: resource}
           annotations:
             summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is short of CPU.'
-            description: >-
-              {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} is
-              using {{ $value | printf "%.3g" | humanizePercentage }} of the CPUs available to it. Heartbeats may be late, and
-              the cluster may lose its leader.
+            description: |-
+              {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} is using {{ $value | printf "%.3g" | humanizePercentage }} of the CPUs available to it. Heartbeats may be late, and the cluster may lose its leader.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was short of CPU.'
             command: etcd-monitor diagnose
             run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCPUHigh.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
         # Watchers that fall behind for a moment catch up. If some are always behind,
         # their clients do not read.
         - alert: EtcdServerSlowWatchers
-          expr: >-
+          expr: |-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               min_over_time(etcd_debugging_mvcc_slow_watcher_total[10m]) > 0
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
@@ -1858,19 +1651,17 @@ spec:
           labels: {severity: warning, origin: native, kind: slow_watchers, type: resource}
           annotations:
             summary: 'Watchers on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} cannot keep up.'
-            description: >-
-              At least {{ $value | printf "%.0f" }} watchers on {{ or $labels.member $labels.pod $labels.instance }} in
-              {{ $labels.cluster }} are persistently behind. The member is holding their pending events in memory.
+            description: |-
+              At least {{ $value | printf "%.0f" }} watchers on {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} are persistently behind. The member is holding their pending events in memory.
             resolved: 'Watchers on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were not keeping up.'
             command: etcd-monitor diagnose
             run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowWatchers.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
         # After a rolling restart, the same watchers are on fewer members, so their total must
         # have grown too.
         - alert: EtcdServerWatcherExplosion
-          expr: >-
+          expr: |-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               last_over_time(etcd_debugging_mvcc_watcher_total[3m]) > 10000
               and last_over_time(etcd_debugging_mvcc_watcher_total[3m]) > 2 * last_over_time(etcd_debugging_mvcc_watcher_total[3m] offset 1d)
@@ -1882,53 +1673,39 @@ spec:
           labels: {severity: warning, origin: native, kind: watcher_explosion, type: resource}
           annotations:
             summary: 'The number of watchers on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} has doubled within a day.'
-            description: >-
-              {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} has {{ $value | printf "%.0f" }}
-              watchers, more than twice as many as a day ago.
+            description: |-
+              {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} has {{ $value | printf "%.0f" }} watchers, more than twice as many as a day ago.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} had many more watchers than a day before.'
             command: etcd-monitor diagnose
             run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWatcherExplosion.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
         # etcd-monitor.rules.yml has the same records and the same alert, and explains them.
         - record: etcd_server:cluster_watchers
-          expr: >-
+          expr: |-
             sum by (cluster, job, via) (max by (cluster, job, via, instance) (label_replace(label_join(
               last_over_time(etcd_debugging_mvcc_watcher_total[3m])
             , "was", "", "job"), "job", "", "cluster", ".+")))
-
         - record: etcd_server:cluster_watchers:avg1d
           expr: avg_over_time(etcd_server:cluster_watchers[1d])
-
         - record: etcd_server:cluster_watchers:delta1d
           expr: etcd_server:cluster_watchers:avg1d - last_over_time(etcd_server:cluster_watchers:avg1d[1h] offset 1d)
-
         - record: etcd_server:cluster_watchers:delta3d
           expr: etcd_server:cluster_watchers:avg1d - last_over_time(etcd_server:cluster_watchers:avg1d[1h] offset 3d)
-
         - record: etcd_server:watchers_growing
-          expr: >-
-            etcd_server:cluster_watchers:delta3d > 0.015 * etcd_server:cluster_watchers:avg1d
-            and etcd_server:cluster_watchers:delta1d > etcd_server:cluster_watchers:delta3d / 6
-            and last_over_time(etcd_server:cluster_watchers:delta1d[1h] offset 1d) > etcd_server:cluster_watchers:delta3d / 6
-            and last_over_time(etcd_server:cluster_watchers:delta1d[1h] offset 2d) > etcd_server:cluster_watchers:delta3d / 6
-            and etcd_server:cluster_watchers:avg1d > 1.05 * (
+          expr: |-
+            etcd_server:cluster_watchers:delta3d > 0.015 * etcd_server:cluster_watchers:avg1d and etcd_server:cluster_watchers:delta1d > etcd_server:cluster_watchers:delta3d / 6 and last_over_time(etcd_server:cluster_watchers:delta1d[1h] offset 1d) > etcd_server:cluster_watchers:delta3d / 6 and last_over_time(etcd_server:cluster_watchers:delta1d[1h] offset 2d) > etcd_server:cluster_watchers:delta3d / 6 and etcd_server:cluster_watchers:avg1d > 1.05 * (
               last_over_time(etcd_server:cluster_watchers:avg1d[1h] offset 7d)
               or last_over_time(etcd_server:cluster_watchers:avg1d[1h] offset 3d)
             )
-
         - record: etcd_server:watchers_settled
-          expr: >-
-            etcd_server:cluster_watchers:avg1d < 1.003 * last_over_time(etcd_server:cluster_watchers:avg1d[1h] offset 2d)
-            or etcd_server:cluster_watchers < min_over_time(etcd_server:cluster_watchers[1h] offset 2d)
-
+          expr: |-
+            etcd_server:cluster_watchers:avg1d < 1.003 * last_over_time(etcd_server:cluster_watchers:avg1d[1h] offset 2d) or etcd_server:cluster_watchers < min_over_time(etcd_server:cluster_watchers[1h] offset 2d)
         - alert: EtcdServerWatcherLeak
-          expr: >-
+          expr: |-
             max by (cluster, via) (label_replace(label_join(
               etcd_server:cluster_watchers unless etcd_server:watchers_settled
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
-            and on (cluster, via) (
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")) and on (cluster, via) (
               label_replace(label_join(
                 last_over_time(etcd_debugging_mvcc_watcher_total[3m]) > 10000
               , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
@@ -1942,15 +1719,13 @@ spec:
           labels: {severity: warning, origin: native, kind: watcher_explosion, type: resource}
           annotations:
             summary: 'The number of watchers in etcd cluster {{ $labels.cluster }} has been growing for days.'
-            description: >-
-              {{ $labels.cluster }} reached {{ $value | printf "%.0f" }} watchers after days of steady growth. Either a client is
-              leaking watchers, or new clients keep arriving. Each watcher uses memory.
+            description: |-
+              {{ $labels.cluster }} reached {{ $value | printf "%.0f" }} watchers after days of steady growth. Either a client is leaking watchers, or new clients keep arriving. Each watcher uses memory.
             resolved: 'The number of watchers in etcd cluster {{ $labels.cluster }} was growing steadily.'
             command: etcd-monitor diagnose
             run_on: any etcd host in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWatcherExplosion.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
     # A revision never goes back. Members are scraped at different times, so these rules compare
     # with values that are older than a scrape interval, and miss a loss of less than three
     # minutes of writes.
@@ -1960,42 +1735,39 @@ spec:
         # through a restore, but not its address. A new cluster ID comes with new member IDs.
         # `was` includes the instance, because one pod may be scraped at two addresses.
         - record: etcd_server:revision
-          expr: >-
+          expr: |-
             max by (cluster, job, via, instance, pod, member, server_id) (label_replace(label_replace(label_join(
               etcd_server_id * on (cluster, job, instance) group_left () max by (cluster, job, instance) (etcd_debugging_mvcc_current_revision)
               and on (cluster, job, instance) etcd_server_has_leader == 1
             , "was", ";", "job", "instance"), "job", "", "cluster", ".+"), "instance", "", "pod", ".+"))
         - record: etcd_server:applied
-          expr: >-
+          expr: |-
             max by (cluster, job, via, instance, pod, member, server_id) (label_replace(label_replace(label_join(
               etcd_server_id * on (cluster, job, instance) group_left () max by (cluster, job, instance) (etcd_server_proposals_applied_total)
               and on (cluster, job, instance) etcd_server_has_leader == 1
             , "was", ";", "job", "instance"), "job", "", "cluster", ".+"), "instance", "", "pod", ".+"))
-
         # The highest of those values among the peers of each member. One job may have several clusters.
         - record: etcd_server:peer_revision
-          expr: >-
+          expr: |-
             max by (cluster, job, via, server_id) (label_replace(label_replace(label_join(
               (etcd_network_active_peers == 1) * on (cluster, job, instance) group_left () max by (cluster, job, instance) (etcd_debugging_mvcc_current_revision)
             , "was", "", "job"), "job", "", "cluster", ".+"), "server_id", "$1", "Remote", "(.*)"))
         - record: etcd_server:peer_applied
-          expr: >-
+          expr: |-
             max by (cluster, job, via, server_id) (label_replace(label_replace(label_join(
               (etcd_network_active_peers == 1) * on (cluster, job, instance) group_left () max by (cluster, job, instance) (etcd_server_proposals_applied_total)
             , "was", "", "job"), "job", "", "cluster", ".+"), "server_id", "$1", "Remote", "(.*)"))
-
         # Only the leader's keys count: it neither lags nor loads a snapshot.
         - record: etcd_server:keys
-          expr: >-
+          expr: |-
             max by (cluster, job, via) (label_replace(label_join(
               etcd_debugging_mvcc_keys_total
               and on (cluster, job, instance) etcd_server_is_leader == 1
               and on (cluster, job, instance) etcd_server_id
             , "was", "", "job"), "job", "", "cluster", ".+"))
-
         # Keys were deleted, or the cluster has come back without them under a new ID.
         - record: etcd_server:keys_fell
-          expr: >-
+          expr: |-
             max by (cluster, job, via) (label_replace(label_join(
               (
                 (
@@ -2018,52 +1790,45 @@ spec:
                 or (last_over_time(etcd_server:keys[12h] offset 5m) - etcd_server:keys) / last_over_time(etcd_server:keys[12h] offset 5m)
               ) >= 0.1
             , "was", "", "job"), "job", "", "cluster", ".+"))
-
         # There is no `for`, because Kubernetes compacts the deleted keys after five minutes.
         - alert: EtcdServerKeysFell
-          expr: >-
+          expr: |-
             max by (cluster, via) (label_replace(label_join(
               max_over_time(etcd_server:keys_fell[55m])
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           labels: {severity: warning, origin: native, kind: keys_fell, type: data_consistency}
           annotations:
             summary: 'The number of keys in etcd cluster {{ $labels.cluster }} has dropped sharply.'
-            description: >-
-              {{ $labels.cluster }} lost at least {{ $value | printf "%.0f" }} keys within minutes. If they were deleted by mistake,
-              save a snapshot now: they stay in the history only until the next compaction. If the cluster has lost its data,
-              only a backup has them.
+            description: |-
+              {{ $labels.cluster }} lost at least {{ $value | printf "%.0f" }} keys within minutes. If they were deleted by mistake, save a snapshot now: they stay in the history only until the next compaction. If the cluster has lost its data, only a backup has them.
             resolved: 'The number of keys in etcd cluster {{ $labels.cluster }} dropped sharply. The alert has expired, but the keys may still be missing.'
             command: etcd-monitor ctl --local snapshot save etcd-backups/
             run_on: any etcd host in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdKeysFell.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
         # A follower may be behind its old revision after a restart, but a leader has all entries.
         - record: etcd_server:revision_fell
-          expr: >-
+          expr: |-
             group by (cluster, job, via) (
               etcd_server:revision < last_over_time(etcd_server:revision[12h] offset 3m)
               and on (cluster, job, via, server_id) etcd_server:leader
             )
-
         # Tested in rules/tests/native_revision.yml.
         - alert: EtcdServerRevisionWentBack
-          expr: >-
+          expr: |-
             max by (cluster, via) (label_replace(label_join(
               last_over_time(etcd_server:revision_fell[1h])
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           labels: {severity: critical, origin: native, kind: revision_went_back, type: data_consistency}
           annotations:
             summary: 'The revision of etcd cluster {{ $labels.cluster }} has gone backwards.'
-            description: >-
-              {{ $labels.cluster }} lost data or was restored.
-              If this was unplanned, stop all writers. Otherwise, restart clients that use watches.
+            description: |-
+              {{ $labels.cluster }} lost data or was restored. If this was unplanned, stop all writers. Otherwise, restart clients that use watches.
             resolved: 'The revision of etcd cluster {{ $labels.cluster }} went backwards. The alert has expired, but clients may still need a restart.'
             command: etcd-monitor ctl --local get '' --prefix --count-only -w fields
             run_on: any etcd host in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionWentBack.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
         # Members whose data differs from that of their peers.
         - record: etcd_server:data_differs
           expr: |-
@@ -2075,7 +1840,6 @@ spec:
               and last_over_time(etcd_server:applied[3m])
                 >= on (cluster, job, via, server_id) group_left () last_over_time(etcd_server:peer_applied[3m] offset 3m)
             )
-
         # `for` is longer than the offset, because for that long a restored cluster is compared with
         # its revisions from before the restore.
         # The page stays for an hour even if the cluster was removed.
@@ -2105,15 +1869,13 @@ spec:
           labels: {severity: critical, origin: native, kind: member_data_differs, type: data_consistency}
           annotations:
             summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} has different data from its peers.'
-            description: >-
-              {{ or $labels.member $labels.pod $labels.instance }} has applied as many entries as its peers in
-              {{ $labels.cluster }}, but has a lower revision. What a client reads depends on the member it is connected to.
+            description: |-
+              {{ or $labels.member $labels.pod $labels.instance }} has applied as many entries as its peers in {{ $labels.cluster }}, but has a lower revision. What a client reads depends on the member it is connected to.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} had different data from its peers.'
             command: etcd-monitor diagnose
             run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDataDiffers.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
     # An alert whose input metrics are missing stays silent, as if all were well.
     - name: etcd-native-input
       rules:
@@ -2122,7 +1884,7 @@ spec:
         # follower is sure to have peers. If no target at all is known to be a member or an
         # exporter, members are recognised by their job name.
         - record: etcd_server:metrics_missing
-          expr: >-
+          expr: |-
             group by (cluster, job, via, instance, missing) (
               label_replace(
                 (
@@ -2171,10 +1933,9 @@ spec:
                 )
               , "missing", "etcd_network_peer_round_trip_time_seconds_count", "", "")
             )
-
         # The range bridges failed scrapes.
         - alert: EtcdServerMetricsMissing
-          expr: >-
+          expr: |-
             count by (cluster, via, missing) (label_replace(label_join(
               last_over_time(etcd_server:metrics_missing[5m])
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
@@ -2182,53 +1943,46 @@ spec:
           labels: {severity: warning, origin: native, kind: server_metrics_missing, type: monitoring}
           annotations:
             summary: 'Some alerts for etcd cluster {{ $labels.cluster }} cannot fire, because metrics are missing.'
-            description: >-
-              Prometheus has no {{ $labels.missing }} from {{ $value | humanize }} of the targets of {{ $labels.cluster }},
-              although every healthy member exports it. A filter is probably dropping it and related metrics.
+            description: |-
+              Prometheus has no {{ $labels.missing }} from {{ $value | humanize }} of the targets of {{ $labels.cluster }}, although every healthy member exports it. A filter is probably dropping it and related metrics.
             resolved: 'The alerts for etcd cluster {{ $labels.cluster }} were missing the {{ $labels.missing }} metric.'
             command: etcd-monitor check prometheus http://localhost:9090
             run_on: the Prometheus host
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMetricsMissing.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
         # A target that has never been up can be recognised as etcd only by its job name. Jobs
         # whose working targets are other programs are excluded, and so are faults that another
         # alert reports.
         - alert: EtcdServerTargetNeverUp
-          expr: >-
+          expr: |-
             group by (cluster, via, instance, pod, member) (label_replace(label_join(
               up{job=~".*etcd.*", job!~".*etcd-(monitor|operator|backup|defrag|druid)([^a-z].*)?"} == 0
               and up{job=~".*etcd.*"} offset 5m == 0
               unless on (cluster, job, instance) etcd_server:target
               unless on (job) (up{job=~".*etcd.*"} == 1 unless on (job) etcd_server_id)
               unless on (job, instance) (ALERTS{alertname="EtcdMonitorDown"} or etcd_monitor:probe_target)
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
-            unless on (cluster) ALERTS{alertname=~"EtcdServerMemberMissing|EtcdServerClusterUnreachable|EtcdClusterUnreachable"}
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")) unless on (cluster) ALERTS{alertname=~"EtcdServerMemberMissing|EtcdServerClusterUnreachable|EtcdClusterUnreachable"}
           for: 10m
           labels: {severity: warning, origin: native, kind: target_never_up, type: monitoring}
           annotations:
             summary: 'Prometheus has never reached the target {{ $labels.instance }} of etcd cluster {{ $labels.cluster }}.'
-            description: >-
-              Every scrape of {{ $labels.instance }} is failing, with no record of an earlier success. Its address,
-              scheme or certificate is probably wrong. If it is a member of {{ $labels.cluster }}, it could fail without an alert.
+            description: |-
+              Every scrape of {{ $labels.instance }} is failing, with no record of an earlier success. Its address, scheme or certificate is probably wrong. If it is a member of {{ $labels.cluster }}, it could fail without an alert.
             resolved: 'Prometheus had never reached the target {{ $labels.instance }} of etcd cluster {{ $labels.cluster }}.'
             command: etcd-monitor check prometheus http://localhost:9090
             run_on: the Prometheus host
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerTargetNeverUp.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
         # Many sites load these rules without scraping etcd, so the last condition is false as bundled.
         # Rendering with prometheus.etcd_selector makes it true, and adds that selector to `up`.
         - record: etcd_server:no_targets
           expr: (absent(up) unless on () etcd_server:target) and on () vector(0) > 0
-
         # absent() has only the labels that the selector requires to be equal to a value.
         - alert: EtcdServerNoTargets
-          expr: >-
+          expr: |-
             group by (cluster) (label_replace(label_replace(label_join(
               etcd_server:no_targets
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"), "cluster", "unknown", "cluster", ""))
-            unless on () ALERTS{alertname="EtcdServerClusterUnreachable"}
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"), "cluster", "unknown", "cluster", "")) unless on () ALERTS{alertname="EtcdServerClusterUnreachable"}
           for: 15m
           labels: {severity: warning, origin: native, kind: target_never_up, type: monitoring}
           annotations:
@@ -2239,37 +1993,17 @@ spec:
             run_on: the Prometheus host
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerTargetNeverUp.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
-    # The alert that mutes the consequences of a fault.
-    - name: etcd-native-causes
-      rules:
-        # Never sent. It is for this file what EtcdFaultKnown is for etcd-monitor.rules.yml.
-        - alert: EtcdServerFaultKnown
-          expr: >-
-            group by (cluster, via, instance, pod, member, kind, alarm, fault_severity) (label_replace(
-              last_over_time(ALERTS{alertname=~"Etcd.+",origin="native",severity!="none",type!="monitoring",alertstate="firing"}[7m])
-              or ALERTS{origin="native",kind=~"wal_fsync_slow|peer_round_trip_slow",severity="warning",alertstate="pending"}
-              unless last_over_time(ALERTS{origin="native",kind=~"wal_fsync_slow|peer_round_trip_slow",alertstate="pending"}[1h] offset 12m)
-            , "fault_severity", "$1", "severity", "(.*)"))
-          labels: {severity: none, origin: native, type: monitoring}
-          annotations:
-            summary: 'A fault in etcd cluster {{ $labels.cluster }} has its own alert ({{ $labels.kind }}).'
-            description: That alert is firing, is pending or has just resolved. Alerts on its consequences are muted.
-            runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFaultKnown.md
-            dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
     # Alertmanager does not notice when a muted warning ends. If the warning fires again,
     # Alertmanager treats it as already sent. This group reports such warnings.
     - name: etcd-native-returns
       rules:
         # 1 while a warning is firing, then 0 for as long as Alertmanager may wait to send the resolution.
         - record: etcd_server:warning_firing
-          expr: >-
+          expr: |-
             max by (cluster, alertname, name, origin, kind, type, via, member, instance, pod, method, missing, peer, server_id) (label_replace(
               ALERTS{alertname=~"Etcd.+",origin="native",severity="warning",kind!="warning_returned",alertstate="firing"}
               or 0 * last_over_time(ALERTS{alertname=~"Etcd.+",origin="native",severity="warning",kind!="warning_returned",alertstate="firing"}[7m])
             , "name", "$1", "alertname", "(.*)"))
-
         # Generated from the inhibition rules by `make generate`.
         - record: etcd_server:warning_muted
           expr: |-
@@ -2295,20 +2029,18 @@ spec:
               or etcd_server:warning_firing{alertname=~"Etcd(Server)?(MemberDown|MemberMissing)",via="proxy"}
                 and on (cluster) ALERTS{alertname="EtcdMonitorDown",origin="exporter",alertstate="firing"}
             )
-
         # The last sample is 1 if the resolution may have been muted, and 0 if it was not.
         - record: etcd_server:warning_ended_muted
-          expr: >-
+          expr: |-
             max by (cluster, alertname, name, origin, kind, type, via, member, instance, pod, method, missing, peer, server_id) (
               (last_over_time(etcd_server:warning_muted[7m]) or etcd_server:warning_firing)
               and etcd_server:warning_firing == 0
             )
-
         # After twelve hours, Alertmanager repeats the warning itself. This alert lasts as long as the
         # warning, even if the warning is muted again. Like group_wait, `for` gives the alert about a
         # cause time to fire first.
         - alert: EtcdServerWarningReturned
-          expr: >-
+          expr: |-
             group by (cluster, name, via, instance, pod, member) (
               etcd_server:warning_firing == 1 and last_over_time(etcd_server:warning_ended_muted[12h]) == 1
               unless etcd_server:warning_muted
@@ -2319,9 +2051,8 @@ spec:
           labels: {severity: warning, origin: native, kind: warning_returned, type: monitoring}
           annotations:
             summary: '{{ $labels.name }} is firing again in etcd cluster {{ $labels.cluster }}.'
-            description: >-
-              {{ $labels.name }} has returned{{ with or $labels.member $labels.pod $labels.instance }} on {{ . }}{{ end }} in {{ $labels.cluster }}.
-              If it was muted when it last ended, Alertmanager may not send it this time.
+            description: |-
+              {{ $labels.name }} has returned{{ with or $labels.member $labels.pod $labels.instance }} on {{ . }}{{ end }} in {{ $labels.cluster }}. If it was muted when it last ended, Alertmanager may not send it this time.
             resolved: '{{ $labels.name }} was firing again in etcd cluster {{ $labels.cluster }}.'
             command: etcd-monitor diagnose
             run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root

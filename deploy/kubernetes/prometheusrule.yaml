@@ -73,106 +73,86 @@ spec:
     - name: etcd-monitor-thresholds
       rules:
         - record: etcd_monitor:threshold
-          expr: >-
-            max by (cluster) (last_over_time(etcd_monitor_threshold{name="max_latency_seconds"}[3m]))
-            or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.1
+          expr: |-
+            max by (cluster) (last_over_time(etcd_monitor_threshold{name="max_latency_seconds"}[3m])) or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.1
           labels: {name: max_latency_seconds}
         - record: etcd_monitor:threshold
-          expr: >-
-            max by (cluster) (last_over_time(etcd_monitor_threshold{name="max_db_size_bytes"}[3m]))
-            or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 8589934592
+          expr: |-
+            max by (cluster) (last_over_time(etcd_monitor_threshold{name="max_db_size_bytes"}[3m])) or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 8589934592
           labels: {name: max_db_size_bytes}
         # A cluster with one member cannot have two members up.
         - record: etcd_monitor:threshold
-          expr: >-
-            max by (cluster) (last_over_time(etcd_monitor_threshold{name="min_available_nodes"}[3m]))
-            or clamp_max(max by (cluster) (last_over_time(etcd_monitor_cluster_voters[3m])), 2)
+          expr: |-
+            max by (cluster) (last_over_time(etcd_monitor_threshold{name="min_available_nodes"}[3m])) or clamp_max(max by (cluster) (last_over_time(etcd_monitor_cluster_voters[3m])), 2)
           labels: {name: min_available_nodes}
         - record: etcd_monitor:threshold
-          expr: >-
-            max by (cluster) (last_over_time(etcd_monitor_threshold{name="max_leader_changes_per_hour"}[3m]))
-            or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 3
+          expr: |-
+            max by (cluster) (last_over_time(etcd_monitor_threshold{name="max_leader_changes_per_hour"}[3m])) or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 3
           labels: {name: max_leader_changes_per_hour}
         - record: etcd_monitor:threshold
-          expr: >-
-            max by (cluster) (last_over_time(etcd_monitor_threshold{name="max_error_ratio"}[3m]))
-            or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.05
+          expr: |-
+            max by (cluster) (last_over_time(etcd_monitor_threshold{name="max_error_ratio"}[3m])) or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.05
           labels: {name: max_error_ratio}
         - record: etcd_monitor:threshold
-          expr: >-
-            max by (cluster) (last_over_time(etcd_monitor_threshold{name="min_free_quota_ratio"}[3m]))
-            or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.1
+          expr: |-
+            max by (cluster) (last_over_time(etcd_monitor_threshold{name="min_free_quota_ratio"}[3m])) or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.1
           labels: {name: min_free_quota_ratio}
         - record: etcd_monitor:threshold
-          expr: >-
-            max by (cluster) (last_over_time(etcd_monitor_threshold{name="max_pending_proposals"}[3m]))
-            or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 100
+          expr: |-
+            max by (cluster) (last_over_time(etcd_monitor_threshold{name="max_pending_proposals"}[3m])) or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 100
           labels: {name: max_pending_proposals}
         - record: etcd_monitor:threshold
-          expr: >-
-            max by (cluster) (last_over_time(etcd_monitor_threshold{name="db_quota_ratio_warning"}[3m]))
-            or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.8
+          expr: |-
+            max by (cluster) (last_over_time(etcd_monitor_threshold{name="db_quota_ratio_warning"}[3m])) or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.8
           labels: {name: db_quota_ratio_warning}
         - record: etcd_monitor:threshold
-          expr: >-
-            max by (cluster) (last_over_time(etcd_monitor_threshold{name="db_quota_ratio_critical"}[3m]))
-            or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.95
+          expr: |-
+            max by (cluster) (last_over_time(etcd_monitor_threshold{name="db_quota_ratio_critical"}[3m])) or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.95
           labels: {name: db_quota_ratio_critical}
         - record: etcd_monitor:threshold
-          expr: >-
-            max by (cluster) (last_over_time(etcd_monitor_threshold{name="wal_fsync_p99_seconds_warning"}[3m]))
-            or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.1
+          expr: |-
+            max by (cluster) (last_over_time(etcd_monitor_threshold{name="wal_fsync_p99_seconds_warning"}[3m])) or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.1
           labels: {name: wal_fsync_p99_seconds_warning}
         - record: etcd_monitor:threshold
-          expr: >-
-            max by (cluster) (last_over_time(etcd_monitor_threshold{name="wal_fsync_p99_seconds_critical"}[3m]))
-            or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.5
+          expr: |-
+            max by (cluster) (last_over_time(etcd_monitor_threshold{name="wal_fsync_p99_seconds_critical"}[3m])) or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.5
           labels: {name: wal_fsync_p99_seconds_critical}
         - record: etcd_monitor:threshold
-          expr: >-
-            max by (cluster) (last_over_time(etcd_monitor_threshold{name="backend_commit_p99_seconds"}[3m]))
-            or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.25
+          expr: |-
+            max by (cluster) (last_over_time(etcd_monitor_threshold{name="backend_commit_p99_seconds"}[3m])) or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.25
           labels: {name: backend_commit_p99_seconds}
         - record: etcd_monitor:threshold
-          expr: >-
-            max by (cluster) (last_over_time(etcd_monitor_threshold{name="watchers"}[3m]))
-            or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 10000
+          expr: |-
+            max by (cluster) (last_over_time(etcd_monitor_threshold{name="watchers"}[3m])) or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 10000
           labels: {name: watchers}
         - record: etcd_monitor:threshold
-          expr: >-
-            max by (cluster) (last_over_time(etcd_monitor_threshold{name="leases"}[3m]))
-            or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 100000
+          expr: |-
+            max by (cluster) (last_over_time(etcd_monitor_threshold{name="leases"}[3m])) or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 100000
           labels: {name: leases}
         # No default: how much memory is too much depends on the machine.
         - record: etcd_monitor:threshold
           expr: max by (cluster) (last_over_time(etcd_monitor_threshold{name="memory_bytes"}[3m]))
           labels: {name: memory_bytes}
         - record: etcd_monitor:threshold
-          expr: >-
-            max by (cluster) (last_over_time(etcd_monitor_threshold{name="certificate_warning_seconds"}[3m]))
-            or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 1209600
+          expr: |-
+            max by (cluster) (last_over_time(etcd_monitor_threshold{name="certificate_warning_seconds"}[3m])) or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 1209600
           labels: {name: certificate_warning_seconds}
         - record: etcd_monitor:threshold
-          expr: >-
-            max by (cluster) (last_over_time(etcd_monitor_threshold{name="certificate_critical_seconds"}[3m]))
-            or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 172800
+          expr: |-
+            max by (cluster) (last_over_time(etcd_monitor_threshold{name="certificate_critical_seconds"}[3m])) or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 172800
           labels: {name: certificate_critical_seconds}
         - record: etcd_monitor:threshold
-          expr: >-
-            max by (cluster) (last_over_time(etcd_monitor_threshold{name="snapshot_max_age_seconds"}[3m]))
-            or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 93600
+          expr: |-
+            max by (cluster) (last_over_time(etcd_monitor_threshold{name="snapshot_max_age_seconds"}[3m])) or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 93600
           labels: {name: snapshot_max_age_seconds}
         - record: etcd_monitor:threshold
-          expr: >-
-            max by (cluster) (last_over_time(etcd_monitor_threshold{name="keys_fall_ratio"}[3m]))
-            or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.1
+          expr: |-
+            max by (cluster) (last_over_time(etcd_monitor_threshold{name="keys_fall_ratio"}[3m])) or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.1
           labels: {name: keys_fall_ratio}
         - record: etcd_monitor:threshold
-          expr: >-
-            max by (cluster) (last_over_time(etcd_monitor_threshold{name="keys_fall_min"}[3m]))
-            or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 100
+          expr: |-
+            max by (cluster) (last_over_time(etcd_monitor_threshold{name="keys_fall_min"}[3m])) or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 100
           labels: {name: keys_fall_min}
-
     # Different clusters under one name, such as "default". The pages combine all exporters of a name, and
     # believe the one with the best news. These series repeat that for each `subject`, so that a healthy
     # cluster cannot hide its namesake's outage. At a site without namesakes, they are empty.
@@ -181,15 +161,13 @@ spec:
       rules:
         # The exporters' own identities. An exporter that is no longer a target has none.
         - record: etcd_monitor:identity
-          expr: >-
+          expr: |-
             group by (cluster, subject) ((
               etcd_monitor_cluster_identity
               or ignoring (subject) (last_over_time(etcd_monitor_cluster_identity[5m]) and on (job, instance) up)
             ) == 1)
-
         - record: etcd_monitor:namesake
           expr: etcd_monitor:identity and on (cluster) count by (cluster) (etcd_monitor:identity) > 1
-
         # As in EtcdQuorumLost. Adding 2 makes a current sample win over the best recent one.
         - record: etcd_monitor:namesake_has_quorum
           expr: |-
@@ -207,7 +185,6 @@ spec:
               + ignoring (subject) group_right () 0 * last_over_time(etcd_monitor_cluster_identity[5m])
             ) % 2
             and on (cluster, subject) etcd_monitor:namesake
-
         # As in EtcdClusterUnreachable.
         - record: etcd_monitor:namesake_up
           expr: |-
@@ -225,56 +202,48 @@ spec:
               + ignoring (subject) group_right () 0 * last_over_time(etcd_monitor_cluster_identity[5m])
             ) % 2
             and on (cluster, subject) etcd_monitor:namesake
-
         # As in EtcdNewConnectionsFailing.
         - record: etcd_monitor:namesake_accepts_connections
-          expr: >-
+          expr: |-
             max by (cluster, subject) (
               last_over_time(etcd_monitor_cluster_accepts_connections[150s])
               + ignoring (subject) group_right () 0 * last_over_time(etcd_monitor_cluster_identity[5m])
-            )
-            and on (cluster, subject) etcd_monitor:namesake
-
+            ) and on (cluster, subject) etcd_monitor:namesake
         # Namesakes whose quorum cannot be checked, although an exporter has confirmed it before. The value
         # is 1 if they respond, and only a login or the like fails.
         - record: etcd_monitor:namesake_quorum_unknown
-          expr: >-
+          expr: |-
             max by (cluster, subject) (
               (
                 max without (reason) (
-                  last_over_time(etcd_monitor_cluster_quorum_unknown{reason!~"no_answer|tls"}[1m])
-                  or 0 * last_over_time(etcd_monitor_cluster_quorum_unknown[1m])
+                  last_over_time(etcd_monitor_cluster_quorum_unknown{reason!~"no_answer|tls"}[2m])
+                  or 0 * last_over_time(etcd_monitor_cluster_quorum_unknown[2m])
                 )
                 and max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1
               )
               + ignoring (subject) group_right () 0 * last_over_time(etcd_monitor_cluster_identity[5m])
+            ) and on (cluster, subject) etcd_monitor:namesake unless on (cluster, subject) (
+              last_over_time(etcd_monitor_cluster_identity[5m])
+              and ignoring (subject) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m]))
             )
-            and on (cluster, subject) etcd_monitor:namesake
-            unless on (cluster, subject) (
-              last_over_time(etcd_monitor_cluster_identity[5m]) and ignoring (subject) last_over_time(etcd_monitor_cluster_has_quorum[1m])
-            )
-
         # Exporters that are down or gone, and whose cluster no other exporter is known to watch. The others
         # may have been restarted since a restore, so their identities of the last day count.
         - record: etcd_monitor:exporter_without_peer
-          expr: >-
-            group by (cluster, job, instance) (last_over_time(etcd_monitor_cluster_identity[1d]) == 1)
-            unless on (cluster, job, instance) (
+          expr: |-
+            group by (cluster, job, instance) (last_over_time(etcd_monitor_cluster_identity[1d]) == 1) unless on (cluster, job, instance) (
               last_over_time(etcd_monitor_cluster_identity[1d]) == 1
               and on (cluster, subject) (last_over_time(etcd_monitor_cluster_identity[1d]) and on (cluster, job, instance) etcd_monitor_cluster_up)
             )
-
         # Names of which one cluster cannot be measured. What the others report does not end a page.
         - record: etcd_monitor:namesake_unseen
-          expr: >-
+          expr: |-
             group by (cluster) (
               etcd_monitor:namesake_up == 0 or etcd_monitor:namesake_quorum_unknown
               or (
                 etcd_monitor:exporter_missed and on (cluster) etcd_monitor_cluster_up
-                unless on (cluster, job, instance) last_over_time(etcd_monitor_cluster_up[1m])
+                unless on (cluster, job, instance) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
               )
             )
-
     # Whether the cluster works. The exporter confirms the quorum with a read; it does
     # not count targets.
     - name: etcd-monitor-quorum
@@ -288,7 +257,6 @@ spec:
               # A sample that agrees with the one before is settled.
               unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
             )
-
         # An election takes seconds, so `for` is a minute. If two exporters of one cluster disagree, the one
         # that sees a quorum is right, because its read succeeded. Outages shorter than `for` count if they
         # recur so often that keep_firing_for joins them. An exporter or a last member that keeps
@@ -328,21 +296,13 @@ spec:
           labels: {severity: critical, origin: exporter, kind: quorum_lost, type: cluster_health}
           annotations:
             summary: 'etcd cluster {{ $labels.cluster }} {{ if printf "resets(etcd_monitor_cluster_has_quorum{cluster=%q}[20m]) >= 4" $labels.cluster | query }}keeps losing{{ else }}has lost{{ end }} its quorum.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_lost'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_lost'}[2m]))"
-              $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              {{ if $value }}{{ $labels.cluster }} cannot be checked right now. The alert keeps firing until recovery is confirmed
-              {{- else if printf "etcd_monitor_cluster_has_quorum{cluster=%q} == 0 and on (cluster) etcd_monitor:namesake_has_quorum == 0" $labels.cluster | query }}Several
-              clusters have this name. Writes are failing in the one that {{ range printf "topk(1, etcd_monitor_cluster_has_quorum{cluster=%q} == 0)" $labels.cluster | query }}{{ .Labels.instance }}{{ end }} monitors
-              {{- else if printf "etcd_monitor_cluster_has_quorum{cluster=%q} == 1 unless on (cluster) etcd_monitor:namesake_unseen" $labels.cluster | query }}The quorum is back for now, but
-              writes to {{ $labels.cluster }} fail in each outage
-              {{- else }}Writes to {{ $labels.cluster }} are failing{{ end }}. Do not remove members or use --force-new-cluster.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_lost'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_lost'}[2m]))" $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}} {{ if $value }}{{ $labels.cluster }} cannot be checked right now. The alert keeps firing until recovery is confirmed {{- else if printf "etcd_monitor_cluster_has_quorum{cluster=%q} == 0 and on (cluster) etcd_monitor:namesake_has_quorum == 0" $labels.cluster | query }}Several clusters have this name. Writes are failing in the one that {{ range printf "topk(1, etcd_monitor_cluster_has_quorum{cluster=%q} == 0)" $labels.cluster | query }}{{ .Labels.instance }}{{ end }} monitors {{- else if printf "etcd_monitor_cluster_has_quorum{cluster=%q} == 1 unless on (cluster) etcd_monitor:namesake_unseen" $labels.cluster | query }}The quorum is back for now, but writes to {{ $labels.cluster }} fail in each outage {{- else }}Writes to {{ $labels.cluster }} are failing{{ end }}. Do not remove members or use --force-new-cluster.
             resolved: 'etcd cluster {{ $labels.cluster }} had lost its quorum.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # A working exporter has a cluster_up series for every configured cluster, so a
         # cluster that is entirely gone shows as 0 rather than as missing data.
         # Tested in rules/tests/exporter_quorum.yml.
@@ -373,51 +333,40 @@ spec:
           labels: {severity: critical, origin: exporter, kind: cluster_unreachable, type: cluster_health}
           annotations:
             summary: '{{ if printf "resets(etcd_monitor_cluster_up{cluster=%q}[20m]) >= 4" $labels.cluster | query }}etcd cluster {{ $labels.cluster }} keeps becoming unreachable{{ else }}No member of etcd cluster {{ $labels.cluster }} is responding{{ end }}.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cluster_unreachable'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cluster_unreachable'}[2m]))"
-              $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              {{ if $value }}{{ $labels.cluster }} cannot be checked right now. The alert keeps firing until recovery is confirmed
-              {{- else if printf "etcd_monitor_cluster_up{cluster=%q} == 0 and on (cluster) etcd_monitor:namesake_up == 0" $labels.cluster | query }}Several
-              clusters may have this name. etcd-monitor at {{ range printf "topk(1, etcd_monitor_cluster_up{cluster=%q} == 0)" $labels.cluster | query }}{{ .Labels.instance }}{{ end }} cannot reach its own
-              {{- else if printf "etcd_monitor_cluster_up{cluster=%q} == 1" $labels.cluster | query }}{{ $labels.cluster }} is responding
-              for now, after repeated outages
-              {{- else }}etcd-monitor cannot reach {{ $labels.cluster }}{{ end }}. Clients may or may not be affected.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cluster_unreachable'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cluster_unreachable'}[2m]))" $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}} {{ if $value }}{{ $labels.cluster }} cannot be checked right now. The alert keeps firing until recovery is confirmed {{- else if printf "etcd_monitor_cluster_up{cluster=%q} == 0 and on (cluster) etcd_monitor:namesake_up == 0" $labels.cluster | query }}Several clusters may have this name. etcd-monitor at {{ range printf "topk(1, etcd_monitor_cluster_up{cluster=%q} == 0)" $labels.cluster | query }}{{ .Labels.instance }}{{ end }} cannot reach its own {{- else if printf "etcd_monitor_cluster_up{cluster=%q} == 1" $labels.cluster | query }}{{ $labels.cluster }} is responding for now, after repeated outages {{- else }}etcd-monitor cannot reach {{ $labels.cluster }}{{ end }}. Clients may or may not be affected.
             resolved: 'etcd cluster {{ $labels.cluster }} was unreachable.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterUnreachable.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # The counterpart for a cluster whose series is gone. After a cluster is
         # deliberately removed from the configuration, this resolves by itself within
         # an hour. If an exporter is down, the alert has its job and instance, so that
         # EtcdMonitorDown can mute the alert.
         - alert: EtcdClusterNoLongerObserved
-          expr: >-
+          expr: |-
             (
               group by (cluster, job, instance) (etcd_monitor:exporter_missed)
               or on (cluster) group by (cluster) (last_over_time(etcd_monitor_cluster_up[1h]))
-            )
-            unless on (cluster) (etcd_monitor_cluster_up or etcd_monitor_cluster_quorum_unknown)
+            ) unless on (cluster) (etcd_monitor_cluster_up or etcd_monitor_cluster_quorum_unknown)
           for: 10m
           labels: {severity: warning, origin: exporter, kind: cluster_not_observed, type: monitoring}
           annotations:
             summary: 'etcd cluster {{ $labels.cluster }} is no longer monitored.'
-            description: >-
-              {{ $labels.cluster }} is no longer being monitored. It was removed from the
-              configuration, or its exporter is gone. Alerts that need the exporter cannot fire for this cluster.
+            description: |-
+              {{ $labels.cluster }} is no longer being monitored. It was removed from the configuration, or its exporter is gone. Alerts that need the exporter cannot fire for this cluster.
             resolved: 'etcd cluster {{ $labels.cluster }} was not monitored.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterNoLongerObserved.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # Clusters that cannot lose another member, or have fewer than min_available_nodes. Learners
         # do not count, and clusters of one or two members never tolerate a failure. The limit may
         # exceed the number of members: an exporter that cannot reach the cluster does not know that
         # number, and exports the limit as configured.
         - record: etcd_monitor:voters_scarce
-          expr: >-
+          expr: |-
             (
               max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance[3m])) == 0
               and on (cluster) last_over_time(etcd_monitor_cluster_voters[3m]) >= 3
@@ -426,41 +375,30 @@ spec:
               < on (cluster) etcd_monitor:threshold{name="min_available_nodes"}
               < on (cluster) max by (cluster) (last_over_time(etcd_monitor_cluster_voters[3m]))
             )
-
         # A member that is being defragmented is unavailable on purpose, and only briefly. Each member
         # that comes back restarts `for`, because in a rolling restart the next one may go down before
         # any scrape has seen all of them up.
         - alert: EtcdNoFaultTolerance
-          expr: >-
-            max by (cluster) (last_over_time(etcd_monitor_cluster_voters_confirmed[3m]))
-            and on (cluster) etcd_monitor:voters_scarce
-            and on (cluster) last_over_time(etcd_monitor_cluster_has_quorum[3m]) == 1
-            unless on (cluster) max_over_time(etcd_monitor_member_defrag_inflight[2m]) == 1
-            unless on (cluster) last_over_time(etcd_monitor_member_up[3m]) > min_over_time(etcd_monitor_member_up[3m])
+          expr: |-
+            max by (cluster) (last_over_time(etcd_monitor_cluster_voters_confirmed[3m])) and on (cluster) etcd_monitor:voters_scarce and on (cluster) last_over_time(etcd_monitor_cluster_has_quorum[3m]) == 1 unless on (cluster) max_over_time(etcd_monitor_member_defrag_inflight[2m]) == 1 unless on (cluster) last_over_time(etcd_monitor_member_up[3m]) > min_over_time(etcd_monitor_member_up[3m])
           for: 5m
           keep_firing_for: 3m
           labels: {severity: warning, origin: exporter, kind: no_fault_tolerance, type: cluster_health}
           annotations:
             summary: 'Too few voting members of etcd cluster {{ $labels.cluster }} are working.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='no_fault_tolerance'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='no_fault_tolerance'}[2m]))"
-              $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              {{ range printf "max by (cluster) (etcd_monitor_cluster_failure_tolerance{cluster=%q}) >= 0" $labels.cluster | query -}}
-              {{ if value . }}Fewer members are up than min_available_nodes requires{{ else }}One more failure would
-              cost the cluster its quorum{{ end }}. {{ end }}Do not restart or defragment a working member of {{ $labels.cluster }}.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='no_fault_tolerance'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='no_fault_tolerance'}[2m]))" $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}} {{ range printf "max by (cluster) (etcd_monitor_cluster_failure_tolerance{cluster=%q}) >= 0" $labels.cluster | query -}} {{ if value . }}Fewer members are up than min_available_nodes requires{{ else }}One more failure would cost the cluster its quorum{{ end }}. {{ end }}Do not restart or defragment a working member of {{ $labels.cluster }}.
             resolved: 'Too few voting members of etcd cluster {{ $labels.cluster }} were working.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNoFaultTolerance.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # Every election looks like this for one to three seconds. A member that the
         # exporter cannot reach is down, not partitioned: it does not have this
         # series.
         - alert: EtcdNetworkPartition
-          expr: >-
-            max by (cluster, member) (etcd_monitor_member_partition_suspected or last_over_time(etcd_monitor_member_partition_suspected[1m])) == 1
-            unless on (cluster, member) (
+          expr: |-
+            max by (cluster, member) (etcd_monitor_member_partition_suspected or last_over_time(etcd_monitor_member_partition_suspected[1m])) == 1 unless on (cluster, member) (
               time() - timestamp(etcd_monitor_member_partition_suspected) >= 60 and etcd_monitor_member_partition_suspected
               unless etcd_monitor_member_partition_suspected == last_over_time(etcd_monitor_member_partition_suspected[5m] offset 2m)
             )
@@ -469,20 +407,13 @@ spec:
           labels: {severity: warning, origin: exporter, kind: network_partition, type: network_partition}
           annotations:
             summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is cut off from its peers.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q}[2m]))"
-              $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              {{ $labels.member }} in {{ $labels.cluster }} has no current leader, so its clients cannot write. {{ range printf
-              "max by (cluster) (etcd_monitor_cluster_failure_tolerance{cluster=%q})" $labels.cluster |
-              query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
-              {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost
-              its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop a member{{ end }}.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q}[2m]))" $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}} {{ $labels.member }} in {{ $labels.cluster }} has no current leader, so its clients cannot write. {{ range printf "max by (cluster) (etcd_monitor_cluster_failure_tolerance{cluster=%q})" $labels.cluster | query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop a member{{ end }}.
             resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was cut off from its peers.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # This pages together with EtcdQuorumLost, to say that restarting members will not help.
         # Tested in rules/tests/exporter_partition.yml.
         - alert: EtcdNetworkPartition
@@ -502,16 +433,13 @@ spec:
           labels: {severity: critical, origin: exporter, kind: network_partition, type: network_partition}
           annotations:
             summary: 'etcd cluster {{ $labels.cluster }} has no quorum, and {{ $labels.member }} seems cut off.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q}[2m]))"
-              $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              Writes to {{ $labels.cluster }} are failing even though enough members are up. Do not restart or remove members yet.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q}[2m]))" $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}} Writes to {{ $labels.cluster }} are failing even though enough members are up. Do not restart or remove members yet.
             resolved: 'etcd cluster {{ $labels.cluster }} had no quorum, and members appeared to be cut off from their peers.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # Open connections keep working despite a wrong certificate or a new firewall rule. If two
         # exporters disagree, the one that can connect is right. The page is also held while any
         # member refuses connections and the result for the cluster is unknown.
@@ -534,18 +462,13 @@ spec:
           labels: {severity: critical, origin: exporter, kind: clients_locked_out, type: cluster_health}
           annotations:
             summary: 'New connections to etcd cluster {{ $labels.cluster }} are failing.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='clients_locked_out'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='clients_locked_out'}[2m]))"
-              $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              {{ if $value }}{{ $labels.cluster }} cannot be checked right now. The alert keeps firing until recovery is confirmed
-              {{- else }}etcd-monitor cannot open new connections to {{ $labels.cluster }}, so clients may be
-              unable to reconnect{{ end }}. Do not restart clients.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='clients_locked_out'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='clients_locked_out'}[2m]))" $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}} {{ if $value }}{{ $labels.cluster }} cannot be checked right now. The alert keeps firing until recovery is confirmed {{- else }}etcd-monitor cannot open new connections to {{ $labels.cluster }}, so clients may be unable to reconnect{{ end }}. Do not restart clients.
             resolved: 'New connections to etcd cluster {{ $labels.cluster }} were failing.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNewConnectionsFailing.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # One exporter is enough: it will lose sight of the member when it reconnects.
         - alert: EtcdNewConnectionsFailing
           expr: min by (cluster, member) (last_over_time(etcd_monitor_member_accepts_connections[3m])) == 0
@@ -554,28 +477,21 @@ spec:
           labels: {severity: warning, origin: exporter, kind: connections_failing, type: cluster_health}
           annotations:
             summary: 'New connections to member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} are failing.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='connections_failing',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='connections_failing',member=%q}[2m]))"
-              $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              etcd-monitor cannot open new connections to {{ $labels.member }} in {{ $labels.cluster }}, so clients may be
-              unable to reconnect.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='connections_failing',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='connections_failing',member=%q}[2m]))" $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}} etcd-monitor cannot open new connections to {{ $labels.member }} in {{ $labels.cluster }}, so clients may be unable to reconnect.
             resolved: 'New connections to member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were failing.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNewConnectionsFailing.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
     # Exporters that disagree, split brain, and two clusters configured as one.
     - name: etcd-monitor-partition
       rules:
         # The strongest evidence of a partition: two exporters in different places
         # disagree, because one of them is on the side without a quorum.
         - alert: EtcdNetworkPartition
-          expr: >-
-            min by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m]))
-            != on (cluster) max by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m]))
-            unless on (cluster) etcd_monitor:namesake_has_quorum == 0
-            unless on (cluster) (
+          expr: |-
+            min by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) != on (cluster) max by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) unless on (cluster) etcd_monitor:namesake_has_quorum == 0 unless on (cluster) (
               time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60 and etcd_monitor_cluster_has_quorum
               unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
             )
@@ -584,15 +500,13 @@ spec:
           labels: {severity: warning, origin: exporter, kind: exporters_disagree, type: network_partition}
           annotations:
             summary: 'Two etcd-monitor instances disagree on whether etcd cluster {{ $labels.cluster }} has a quorum.'
-            description: >-
-              One instance sees a quorum in {{ $labels.cluster }} and another does not. The network between their
-              locations may be partitioned, in which case clients on the wrong side cannot write.
+            description: |-
+              One instance sees a quorum in {{ $labels.cluster }} and another does not. The network between their locations may be partitioned, in which case clients on the wrong side cannot write.
             resolved: 'Two etcd-monitor instances disagreed on whether etcd cluster {{ $labels.cluster }} had a quorum.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # Two leaders, each confirmed by a read, twice in a row. That excludes a
         # deposed leader, which still claims to lead for half a second. The metric's
         # other reason, cluster_id, belongs to the next alert, so that one mistake
@@ -615,20 +529,15 @@ spec:
           keep_firing_for: 3m
           labels: {severity: critical, origin: exporter, kind: split_brain, type: leader_election}
           annotations:
-            summary: >-
-              Split brain: etcd cluster {{ $labels.cluster }} {{ if printf "max(etcd_monitor_cluster_split_brain{cluster=%q,reason='leaders'}) == 0"
-              $labels.cluster | query }}may still have more than one leader{{ else }}has several active leaders{{ end }}.
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='split_brain'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='split_brain'}[2m]))"
-              $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              As long as several members lead, the data in {{ $labels.cluster }} diverges with every write. Stop all writes to every
-              part. The alert keeps firing until all members can be checked.
+            summary: |-
+              Split brain: etcd cluster {{ $labels.cluster }} {{ if printf "max(etcd_monitor_cluster_split_brain{cluster=%q,reason='leaders'}) == 0" $labels.cluster | query }}may still have more than one leader{{ else }}has several active leaders{{ end }}.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='split_brain'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='split_brain'}[2m]))" $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}} As long as several members lead, the data in {{ $labels.cluster }} diverges with every write. Stop all writes to every part. The alert keeps firing until all members can be checked.
             resolved: 'etcd cluster {{ $labels.cluster }} had more than one leader.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # Tested in rules/tests/exporter_partition.yml.
         - alert: EtcdClusterIDMismatch
           expr: |-
@@ -648,57 +557,48 @@ spec:
           labels: {severity: critical, origin: exporter, kind: cluster_id_mismatch, type: cluster_health}
           annotations:
             summary: 'The endpoints of etcd cluster {{ $labels.cluster }} belong to {{ if $value }}{{ $value | humanize }} {{ end }}different clusters.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cluster_id_mismatch'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cluster_id_mismatch'}[2m]))"
-              $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              {{ if $value }}A member of {{ $labels.cluster }} was started as a new cluster, or the configuration mixes
-              clusters. Clients may see different data{{ else }}Not all endpoints of {{ $labels.cluster }} can be checked right now.
-              The alert keeps firing until recovery is confirmed{{ end }}.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cluster_id_mismatch'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cluster_id_mismatch'}[2m]))" $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}} {{ if $value }}A member of {{ $labels.cluster }} was started as a new cluster, or the configuration mixes clusters. Clients may see different data{{ else }}Not all endpoints of {{ $labels.cluster }} can be checked right now. The alert keeps firing until recovery is confirmed{{ end }}.
             resolved: 'The endpoints of etcd cluster {{ $labels.cluster }} belonged to different clusters.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterIDMismatch.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # Two exporters that call different clusters by the same name, often "default".
         # Each one's outages page, but warnings and dashboards mix them up. A
         # single exporter can report two IDs while an endpoint of a restored cluster is not
         # responding, so the total must exceed the number that any one exporter reports.
         - alert: EtcdClusterIDMismatch
-          expr: >-
-            count by (cluster) (group by (cluster, cluster_id) (last_over_time(etcd_monitor_member_info[3m])))
-            > on (cluster) max by (cluster) (
+          expr: |-
+            count by (cluster) (group by (cluster, cluster_id) (last_over_time(etcd_monitor_member_info[3m]))) > on (cluster) max by (cluster) (
               count by (cluster, job, instance) (group by (cluster, job, instance, cluster_id) (last_over_time(etcd_monitor_member_info[3m])))
             )
           for: 15m
           labels: {severity: warning, origin: exporter, kind: cluster_id_mismatch, type: cluster_health}
           annotations:
             summary: '{{ $value | humanize }} different clusters are monitored as etcd cluster {{ $labels.cluster }}.'
-            description: >-
-              Several etcd-monitor instances use the name {{ $labels.cluster }} for {{ $value | humanize }} clusters with different
-              IDs. Alerts and dashboards cannot tell them apart. Give each cluster a unique name.
+            description: |-
+              Several etcd-monitor instances use the name {{ $labels.cluster }} for {{ $value | humanize }} clusters with different IDs. Alerts and dashboards cannot tell them apart. Give each cluster a unique name.
             resolved: 'Different clusters were monitored as etcd cluster {{ $labels.cluster }}.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterIDMismatch.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # increase() extrapolates, heavily so if a series is short. This therefore takes the larger of
         # two counts that are never too high. The first is exact unless the exporter has restarted.
         - record: etcd_monitor:leader_changes:count1h
-          expr: >-
+          expr: |-
             max by (cluster) (
               last_over_time(etcd_monitor_cluster_leader_changes_total[1h]) - min_over_time(etcd_monitor_cluster_leader_changes_total[1h])
               or label_replace(
                 changes(etcd_monitor_cluster_leader_changes_total[1h]) - resets(etcd_monitor_cluster_leader_changes_total[1h])
               , "across", "restarts", "", "")
             )
-
         # Restarting the leader, or moving leadership away before a restart, is one change. The limit
         # allows for a rolling restart of three members. It rises by one for each additional voting
         # member that the cluster had in that hour.
         - alert: EtcdLeaderFlapping
-          expr: >-
+          expr: |-
             etcd_monitor:leader_changes:count1h > on (cluster) (
               etcd_monitor:threshold{name="max_leader_changes_per_hour"}
               + on (cluster) clamp_min(max by (cluster) (max_over_time(etcd_monitor_cluster_voters[1h])) - 3, 0)
@@ -707,17 +607,13 @@ spec:
           labels: {severity: warning, origin: exporter, kind: leader_flapping, type: leader_election}
           annotations:
             summary: 'The leader of etcd cluster {{ $labels.cluster }} keeps changing.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='leader_flapping'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='leader_flapping'}[2m]))"
-              $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              A new raft term began at least {{ $value | printf "%.0f" }} times in {{ $labels.cluster }} within an hour, including any
-              planned maintenance. Writes wait each time.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='leader_flapping'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='leader_flapping'}[2m]))" $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}} A new raft term began at least {{ $value | printf "%.0f" }} times in {{ $labels.cluster }} within an hour, including any planned maintenance. Writes wait each time.
             resolved: 'The leader of etcd cluster {{ $labels.cluster }} changed too often.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaderFlapping.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
     # Individual members.
     - name: etcd-monitor-members
       rules:
@@ -725,59 +621,45 @@ spec:
         # only from the member list. Behind a NAT, none of the advertised addresses can be reached, so
         # such a member counts only if another member can be reached at its advertised address.
         - record: etcd_monitor:member_never_reached
-          expr: >-
+          expr: |-
             max by (cluster, member) (
               label_replace(label_join(last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 0, "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")
               unless on (cluster, endpoint)
               label_replace(label_join(last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 1, "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")
-            )
-            and on (cluster) last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 1
-            unless on (cluster, member) last_over_time(etcd_monitor_member_up[2m])
-
+            ) and on (cluster) last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 1 unless on (cluster, member) last_over_time(etcd_monitor_member_up[2m])
         # A reboot takes about three minutes. A member does not respond while it is being
         # defragmented; its own metrics say that it is. A member without an endpoint becomes unknown when it
         # returns, so its last sample does not count.
         - alert: EtcdMemberDown
-          expr: >-
+          expr: |-
             (
               max by (cluster, member) (etcd_monitor_member_up or last_over_time(etcd_monitor_member_up[1m]) unless etcd_monitor_member_configured == 0) == 0
               unless on (cluster, member) max_over_time(etcd_monitor_member_defrag_inflight[2m]) == 1
-            )
-            or max by (cluster, member) (etcd_monitor:member_never_reached)
+            ) or max by (cluster, member) (etcd_monitor:member_never_reached)
           for: 3m
           keep_firing_for: 3m
           labels: {severity: warning, origin: exporter, kind: member_down, type: cluster_health}
           annotations:
             summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is down.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_down',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_down',member=%q}[2m]))"
-              $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              {{ $labels.member }} in {{ $labels.cluster }} is not responding to etcd-monitor. {{ range printf
-              "max by (cluster) (etcd_monitor_cluster_failure_tolerance{cluster=%q})" $labels.cluster |
-              query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
-              {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost
-              its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop a member{{ end }}.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_down',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_down',member=%q}[2m]))" $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}} {{ $labels.member }} in {{ $labels.cluster }} is not responding to etcd-monitor. {{ range printf "max by (cluster) (etcd_monitor_cluster_failure_tolerance{cluster=%q})" $labels.cluster | query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop a member{{ end }}.
             resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was down.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # Configured endpoints that have not responded since the exporter started. If members
         # advertise other addresses, it is unknown which member such an endpoint is.
         - record: etcd_monitor:endpoint_never_reached
-          expr: >-
+          expr: |-
             max by (cluster, endpoint) (label_replace(label_join(
               etcd_monitor_member_unreachable{member="",reason=~"dns|refused|unreachable|timeout"}
               or last_over_time(etcd_monitor_member_unreachable{member="",reason=~"dns|refused|unreachable|timeout"}[1m])
-            , "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")) == 1
-            unless on (cluster, endpoint)
-            label_replace(label_join(last_over_time(etcd_monitor_member_unreachable{member!=""}[2m]), "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")
-
+            , "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")) == 1 unless on (cluster, endpoint) label_replace(label_join(last_over_time(etcd_monitor_member_unreachable{member!=""}[2m]), "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")
         # If all members are up, the endpoint is out of date, or its member never joined. That matters
         # only if it leaves the cluster with fewer than three.
         - alert: EtcdMemberDown
-          expr: >-
+          expr: |-
             etcd_monitor:endpoint_never_reached and on (cluster) (
               (last_over_time(etcd_monitor_member_configured[3m]) unless on (cluster, member) last_over_time(etcd_monitor_member_up[2m]))
               or last_over_time(etcd_monitor_cluster_voters[3m]) < 3
@@ -787,24 +669,13 @@ spec:
           labels: {severity: warning, origin: exporter, kind: endpoint_down, type: cluster_health}
           annotations:
             summary: 'The endpoint {{ $labels.endpoint }} of etcd cluster {{ $labels.cluster }} is not responding.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='endpoint_down'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='endpoint_down'}[2m]))"
-              $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              {{ $labels.endpoint }} has not responded since etcd-monitor was started{{ with printf
-              "group by (reason) (last_over_time(etcd_monitor_member_unreachable{cluster=%q,endpoint=%q}[3m]) or last_over_time(etcd_monitor_member_unreachable{cluster=%q,exported_endpoint=%q}[3m]))"
-              $labels.cluster $labels.endpoint $labels.cluster $labels.endpoint | query | sortByLabel "reason" }}
-              ({{ range $i, $e := . }}{{ if $i }}, {{ end }}{{ .Labels.reason }}{{ end }}){{ end }}. A member of
-              {{ $labels.cluster }} is down or never joined, or the address is out of date. {{ range printf
-              "max by (cluster) (etcd_monitor_cluster_failure_tolerance{cluster=%q})" $labels.cluster |
-              query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
-              {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost
-              its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop a member{{ end }}.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='endpoint_down'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='endpoint_down'}[2m]))" $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}} {{ $labels.endpoint }} has not responded since etcd-monitor was started{{ with printf "group by (reason) (last_over_time(etcd_monitor_member_unreachable{cluster=%q,endpoint=%q}[3m]) or last_over_time(etcd_monitor_member_unreachable{cluster=%q,exported_endpoint=%q}[3m]))" $labels.cluster $labels.endpoint $labels.cluster $labels.endpoint | query | sortByLabel "reason" }} ({{ range $i, $e := . }}{{ if $i }}, {{ end }}{{ .Labels.reason }}{{ end }}){{ end }}. A member of {{ $labels.cluster }} is down or never joined, or the address is out of date. {{ range printf "max by (cluster) (etcd_monitor_cluster_failure_tolerance{cluster=%q})" $labels.cluster | query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop a member{{ end }}.
             resolved: 'The endpoint {{ $labels.endpoint }} of etcd cluster {{ $labels.cluster }} was not responding.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # A member that keeps restarting is up again before EtcdMemberDown fires. A rolling
         # restart restarts each member once. Only a restart resets a process's CPU time.
         - alert: EtcdMemberRestarting
@@ -812,15 +683,13 @@ spec:
           labels: {severity: warning, origin: exporter, kind: member_restarting, type: cluster_health}
           annotations:
             summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} keeps restarting.'
-            description: >-
-              {{ $labels.member }} in {{ $labels.cluster }} restarted at least
-              {{ $value | printf "%.0f" }} times within an hour.
+            description: |-
+              {{ $labels.member }} in {{ $labels.cluster }} restarted at least {{ $value | printf "%.0f" }} times within an hour.
             resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} restarted repeatedly.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberRestarting.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # A member counts towards the quorum size as soon as it is added. Starting it
         # should take less than ten minutes.
         - alert: EtcdMemberUnstarted
@@ -829,39 +698,29 @@ spec:
           labels: {severity: warning, origin: exporter, kind: member_unstarted, type: cluster_health}
           annotations:
             summary: 'etcd cluster {{ $labels.cluster }} has a member that was added but never started.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_unstarted'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_unstarted'}[2m]))"
-              $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              Members of {{ $labels.cluster }} that have never started: {{ $value | humanize }}. If they
-              are voting members, they raise the quorum size. {{ range printf
-              "max by (cluster) (etcd_monitor_cluster_failure_tolerance{cluster=%q})" $labels.cluster |
-              query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
-              {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost
-              its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop a member{{ end }}.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_unstarted'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_unstarted'}[2m]))" $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}} Members of {{ $labels.cluster }} that have never started: {{ $value | humanize }}. If they are voting members, they raise the quorum size. {{ range printf "max by (cluster) (etcd_monitor_cluster_failure_tolerance{cluster=%q})" $labels.cluster | query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop a member{{ end }}.
             resolved: 'etcd cluster {{ $labels.cluster }} had a member that was added but not started.'
             command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' member list -w table
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberUnstarted.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         - alert: EtcdLearnerStuck
           expr: max by (cluster, member) (last_over_time(etcd_monitor_member_is_learner[15m])) == 1
           for: 1h
           labels: {severity: warning, origin: exporter, kind: learner_stuck, type: cluster_health}
           annotations:
             summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is still a learner.'
-            description: >-
-              {{ $labels.member }} in {{ $labels.cluster }} is still a learner. A learner does not vote, so
-              it adds no fault tolerance until it is promoted.
+            description: |-
+              {{ $labels.member }} in {{ $labels.cluster }} is still a learner. A learner does not vote, so it adds no fault tolerance until it is promoted.
             resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was a learner for too long.'
             command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' endpoint status --cluster -w table
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLearnerStuck.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # Silent for a day, to leave time for an upgrade.
         - alert: EtcdVersionSkew
-          expr: >-
+          expr: |-
             count by (cluster) (
               group by (cluster, version) (last_over_time(etcd_monitor_member_info{version!=""}[15m]))
             ) > 1
@@ -869,73 +728,60 @@ spec:
           labels: {severity: info, origin: exporter, kind: version_skew, type: version}
           annotations:
             summary: 'etcd cluster {{ $labels.cluster }} is still running {{ $value | humanize }} different versions.'
-            description: >-
-              An upgrade of {{ $labels.cluster }} was probably left unfinished {{- range $i, $v := printf
-              "count by (version) (group by (member, version) (last_over_time(etcd_monitor_member_info{cluster=%q,version!=\"\"}[3m])))"
-              $labels.cluster | query | sortByLabel "version" }}{{ if $i }},{{ else }}. Members by version:{{ end }}
-              {{ .Labels.version }} ({{ .Value | humanize }}){{ end }}.
+            description: |-
+              An upgrade of {{ $labels.cluster }} was probably left unfinished {{- range $i, $v := printf "count by (version) (group by (member, version) (last_over_time(etcd_monitor_member_info{cluster=%q,version!=\"\"}[3m])))" $labels.cluster | query | sortByLabel "version" }}{{ if $i }},{{ else }}. Members by version:{{ end }} {{ .Labels.version }} ({{ .Value | humanize }}){{ end }}.
             resolved: 'The members of etcd cluster {{ $labels.cluster }} were running different versions.'
             command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' endpoint status --cluster -w table
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdVersionSkew.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         - alert: EtcdDowngradeOpen
           expr: max by (cluster) (last_over_time(etcd_monitor_member_downgrade_enabled[15m])) == 1
           for: 24h
           labels: {severity: info, origin: exporter, kind: downgrade_open, type: version}
           annotations:
             summary: 'A downgrade of etcd cluster {{ $labels.cluster }} is still pending.'
-            description: >-
-              A downgrade of {{ $labels.cluster }} was enabled, but neither completed nor cancelled. While it is pending, no
-              upgrade takes effect, and new members can join only with the older version.
+            description: |-
+              A downgrade of {{ $labels.cluster }} was enabled, but neither completed nor cancelled. While it is pending, no upgrade takes effect, and new members can join only with the older version.
             resolved: 'A downgrade of etcd cluster {{ $labels.cluster }} was pending.'
             command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' endpoint status --cluster -w table
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDowngradeOpen.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # Informational: membership changes should never go unnoticed.
         - alert: EtcdMembershipChanged
           expr: max by (cluster) (increase(etcd_monitor_cluster_membership_changes_total[15m])) > 0
           labels: {severity: info, origin: exporter, kind: membership_changed, type: cluster_health}
           annotations:
             summary: 'The membership of etcd cluster {{ $labels.cluster }} has changed.'
-            description: >-
+            description: |-
               Members of {{ $labels.cluster }} were added, removed or promoted within the last 15 minutes.
             resolved: 'The membership of etcd cluster {{ $labels.cluster }} changed.'
             command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' member list -w table
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMembershipChanged.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # Revisions are compared within one scrape of one exporter, or the time
         # between two scrapes would look like lag. A busy cluster writes thousands of
         # revisions in a moment, so the lag must amount to half a minute of writes.
         - alert: EtcdRevisionLag
-          expr: >-
+          expr: |-
             max by (cluster, member) (
               max without (member) (last_over_time(etcd_monitor_member_revision[3m]))
               - ignoring (member) group_right () last_over_time(etcd_monitor_member_revision[3m])
-            )
-            > on (cluster) group_left ()
-            clamp_min(30 * max by (cluster) (deriv(etcd_monitor_member_revision[5m])), 1000)
+            ) > on (cluster) group_left () clamp_min(30 * max by (cluster) (deriv(etcd_monitor_member_revision[5m])), 1000)
           for: 5m
           keep_firing_for: 3m
           labels: {severity: warning, origin: exporter, kind: revision_lag, type: cluster_health}
           annotations:
             summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is falling behind.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='revision_lag',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='revision_lag',member=%q}[2m]))"
-              $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              {{ $labels.member }} in {{ $labels.cluster }} is {{ $value | printf "%.0f" }} revisions behind the other members.
-              Serializable reads from it return stale data, and it cannot take over if another member fails.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='revision_lag',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='revision_lag',member=%q}[2m]))" $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}} {{ $labels.member }} in {{ $labels.cluster }} is {{ $value | printf "%.0f" }} revisions behind the other members. Serializable reads from it return stale data, and it cannot take over if another member fails.
             resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was behind the others.'
             command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' endpoint status --cluster -w table
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionLag.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
     # etcd's own alarms, and members whose data differ.
     - name: etcd-monitor-alarms
       rules:
@@ -965,22 +811,13 @@ spec:
           labels: {severity: critical, origin: exporter, kind: alarm_active, type: system_alarm}
           annotations:
             summary: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} became full{{ else }}The {{ $labels.alarm }} alarm is active in etcd cluster {{ $labels.cluster }}{{ end }}.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='alarm_active',member=%q,subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='alarm_active',member=%q,subject=%q}[2m]))"
-              $labels.cluster $labels.member $labels.alarm $labels.cluster $labels.member $labels.alarm | query }}{{ .Labels.cause }} {{ end -}}
-              {{ $labels.cluster }} rejects writes until the {{ $labels.alarm }} alarm{{ with $labels.member }} on
-              {{ . }}{{ end }} is disarmed. {{- if eq $labels.alarm "NOSPACE" }} {{- range printf
-              "max(etcd_monitor_member_db_size_bytes{cluster=%q,member=%q})"
-              $labels.cluster $labels.member | query }} Size: {{ .Value | humanize1024 }}B {{- range printf
-              "min(etcd_monitor_member_db_quota_bytes{cluster=%q,member=%q})"
-              $labels.cluster $labels.member | query }}, quota: {{ .Value | humanize1024 }}B{{ end }}.{{ end }}
-              Reclaim space if needed, then disarm the alarm {{- else }} Do not disarm it until the cause is fixed{{ end }}.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='alarm_active',member=%q,subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='alarm_active',member=%q,subject=%q}[2m]))" $labels.cluster $labels.member $labels.alarm $labels.cluster $labels.member $labels.alarm | query }}{{ .Labels.cause }} {{ end -}} {{ $labels.cluster }} rejects writes until the {{ $labels.alarm }} alarm{{ with $labels.member }} on {{ . }}{{ end }} is disarmed. {{- if eq $labels.alarm "NOSPACE" }} {{- range printf "max(etcd_monitor_member_db_size_bytes{cluster=%q,member=%q})" $labels.cluster $labels.member | query }} Size: {{ .Value | humanize1024 }}B {{- range printf "min(etcd_monitor_member_db_quota_bytes{cluster=%q,member=%q})" $labels.cluster $labels.member | query }}, quota: {{ .Value | humanize1024 }}B{{ end }}.{{ end }} Reclaim space if needed, then disarm the alarm {{- else }} Do not disarm it until the cause is fixed{{ end }}.
             resolved: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} was full{{ else }}The {{ $labels.alarm }} alarm was active in etcd cluster {{ $labels.cluster }}{{ end }}.'
             command: etcd-monitor {{ if eq $labels.alarm "NOSPACE" }}ctl repair nospace{{ else }}diagnose{{ end }} --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # Requires --collector.hash. Hashes are compared at the same revision on all
         # members, and only rarely, so the alert is kept for a while.
         # It is also held while the cluster is unobserved or any member is down.
@@ -999,22 +836,18 @@ spec:
           labels: {severity: critical, origin: exporter, kind: data_inconsistent, type: data_consistency}
           annotations:
             summary: 'The members of etcd cluster {{ $labels.cluster }} hold different data.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='data_inconsistent'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='data_inconsistent'}[2m]))"
-              $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              What a client of {{ $labels.cluster }} reads depends on the member it is connected to.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='data_inconsistent'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='data_inconsistent'}[2m]))" $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}} What a client of {{ $labels.cluster }} reads depends on the member it is connected to.
             resolved: 'The members of etcd cluster {{ $labels.cluster }} held different data.'
             command: etcd-monitor ctl repair corrupt --dry-run --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDataInconsistent.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
     # A revision never goes back. The exporter confirms that it did, and reports it for an hour.
     - name: etcd-monitor-revision
       rules:
         - record: etcd_monitor:revision_mark
           expr: max by (cluster, cluster_id) (etcd_monitor_cluster_revision_mark)
-
         # The mark is the revision that the exporter remembers. An exporter without stored history
         # loses it by restarting together with etcd, but Prometheus still has it. The offset is longer
         # than a scrape interval, so that the older sample of a second exporter does not look like a fall.
@@ -1023,7 +856,6 @@ spec:
             group by (cluster) (etcd_monitor:revision_mark < last_over_time(etcd_monitor:revision_mark[12h] offset 3m))
             # The mark is also lowered if it came from a member with different data.
             unless on (cluster) max_over_time(etcd_monitor_member_data_differs[5m]) == 1
-
         # The `command` annotation queries the running exporter, because a new process would not have
         # the earlier revision.
         # Tested in rules/tests/exporter_revision.yml.
@@ -1041,17 +873,13 @@ spec:
           labels: {severity: critical, origin: exporter, kind: revision_went_back, type: data_consistency}
           annotations:
             summary: 'The revision of etcd cluster {{ $labels.cluster }} has gone backwards.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='revision_went_back'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='revision_went_back'}[2m]))"
-              $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              {{ $labels.cluster }} lost data or was restored.
-              If this was unplanned, stop all writers. Otherwise, restart clients that use watches.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='revision_went_back'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='revision_went_back'}[2m]))" $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}} {{ $labels.cluster }} lost data or was restored. If this was unplanned, stop all writers. Otherwise, restart clients that use watches.
             resolved: 'The revision of etcd cluster {{ $labels.cluster }} went backwards. The alert has expired, but clients may still need a restart.'
             command: curl -fsSG http://localhost:8080/api/v1/events -d type=revision_went_back,cluster_connected -d format=csv -d 'cluster={{ $labels.cluster | urlquery }}'
             run_on: the exporter's host, with https and a login if the exporter requires them
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionWentBack.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # Tested in rules/tests/exporter_revision.yml.
         - alert: EtcdMemberDataDiffers
           expr: |-
@@ -1068,16 +896,13 @@ spec:
           labels: {severity: critical, origin: exporter, kind: member_data_differs, type: data_consistency}
           annotations:
             summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} has different data from its peers.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_data_differs',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_data_differs',member=%q}[2m]))"
-              $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              Clients of {{ $labels.member }} may not see the same data as other clients of {{ $labels.cluster }}.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_data_differs',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_data_differs',member=%q}[2m]))" $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}} Clients of {{ $labels.member }} may not see the same data as other clients of {{ $labels.cluster }}.
             resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} had different data from its peers.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDataDiffers.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
     # The exporter compares the number of keys with keys_fall_ratio and keys_fall_min, and
     # reports a fall for 15 minutes. The range extends that to an hour, even across a restart.
     # There is no `for`, because Kubernetes compacts the deleted keys after five minutes.
@@ -1088,16 +913,13 @@ spec:
           labels: {severity: warning, origin: exporter, kind: keys_fell, type: data_consistency}
           annotations:
             summary: 'The number of keys in etcd cluster {{ $labels.cluster }} has dropped sharply.'
-            description: >-
-              {{ $labels.cluster }} lost {{ $value | printf "%.0f" }} keys within minutes. If they were deleted by mistake,
-              save a snapshot now: they stay in the history only until the next compaction. If the cluster has lost its data,
-              only a backup has them.
+            description: |-
+              {{ $labels.cluster }} lost {{ $value | printf "%.0f" }} keys within minutes. If they were deleted by mistake, save a snapshot now: they stay in the history only until the next compaction. If the cluster has lost its data, only a backup has them.
             resolved: 'The number of keys in etcd cluster {{ $labels.cluster }} dropped sharply. The alert has expired, but the keys may still be missing.'
             command: etcd-monitor ctl snapshot save etcd-backups/ --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdKeysFell.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
     # Database sizes without scrape labels: forecasts need history that survives a new
     # exporter instance.
     - name: etcd-monitor-database
@@ -1112,14 +934,11 @@ spec:
           expr: max by (cluster) (last_over_time(etcd_monitor_member_revision[3m]))
         - record: etcd_monitor:compact_revision
           expr: max by (cluster) (last_over_time(etcd_monitor_member_compact_revision[3m]))
-
         # While no exporter monitors the cluster, the last value is carried over. That costs
         # much less than a range of a day.
         - record: etcd_monitor:db_quota_ratio
-          expr: >-
-            etcd_monitor:db_size_bytes / on (cluster, member) etcd_monitor:db_quota_bytes
-            or on (cluster, member) (last_over_time(etcd_monitor:db_quota_ratio[15m]) and on (cluster) etcd_monitor:unobserved)
-
+          expr: |-
+            etcd_monitor:db_size_bytes / on (cluster, member) etcd_monitor:db_quota_bytes or on (cluster, member) (last_over_time(etcd_monitor:db_quota_ratio[15m]) and on (cluster) etcd_monitor:unobserved)
         # etcd raises NOSPACE by the size of the whole file, not by the part in use.
         # Without a quota the exporter reports +Inf, and the ratio is 0.
         #
@@ -1127,37 +946,31 @@ spec:
         # EtcdAlarmActive began, it keeps firing until that has ended. It counts as sent a minute
         # after its `for` has elapsed.
         - alert: EtcdDatabaseNearQuota
-          expr: >-
+          expr: |-
             etcd_monitor:db_quota_ratio and on (cluster, member) (
               etcd_monitor:db_quota_ratio > on (cluster) group_left () min by (cluster) (
                 etcd_monitor:threshold{name="db_quota_ratio_warning"} or 1 - etcd_monitor:threshold{name="min_free_quota_ratio"}
               )
               or ALERTS_FOR_STATE{alertname="EtcdDatabaseNearQuota",kind="database_near_quota",severity="warning"} + 11 * 60
               < on (cluster) group_left () min by (cluster) (ALERTS_FOR_STATE{alertname="EtcdAlarmActive",alarm="NOSPACE"})
-            )
-            and on (cluster, member) etcd_monitor:db_size_bytes
+            ) and on (cluster, member) etcd_monitor:db_size_bytes
           for: 10m
           labels: {severity: warning, origin: exporter, kind: database_near_quota, type: disk_usage}
           annotations:
             summary: 'The database on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is close to its quota.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q}[2m]))"
-              $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              {{ $labels.member }} is at {{ $value | printf "%.3g" | humanizePercentage }} of its quota. At 100%,
-              {{ $labels.cluster }} will reject writes.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q}[2m]))" $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}} {{ $labels.member }} is at {{ $value | printf "%.3g" | humanizePercentage }} of its quota. At 100%, {{ $labels.cluster }} will reject writes.
             resolved: 'The database on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was close to its quota.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # The ratio if it is above the critical limit, 0 if it is not, and absent if that is unknown.
         - record: etcd_monitor:db_quota_ratio:critical
-          expr: >-
+          expr: |-
             etcd_monitor:db_quota_ratio * on (cluster, member) (
               etcd_monitor:db_quota_ratio > bool on (cluster) group_left () etcd_monitor:threshold{name="db_quota_ratio_critical"}
             )
-
         # This page does not begin once the database is full, because it would come too late.
         # Tested in rules/tests/exporter_all_database.yml.
         - alert: EtcdDatabaseNearQuota
@@ -1182,126 +995,93 @@ spec:
           labels: {severity: critical, origin: exporter, kind: database_near_quota, type: disk_usage}
           annotations:
             summary: 'The database on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} has almost reached its quota.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q}[2m]))"
-              $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              {{ if $value }}{{ $labels.member }} is at {{ $value | printf "%.3g" | humanizePercentage }} of its quota. At
-              100%, {{ $labels.cluster }} will reject writes{{ else }}{{ $labels.member }} in {{ $labels.cluster }} cannot be
-              measured right now. The alert keeps firing until recovery is confirmed{{ end }}.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q}[2m]))" $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}} {{ if $value }}{{ $labels.member }} is at {{ $value | printf "%.3g" | humanizePercentage }} of its quota. At 100%, {{ $labels.cluster }} will reject writes{{ else }}{{ $labels.member }} in {{ $labels.cluster }} cannot be measured right now. The alert keeps firing until recovery is confirmed{{ end }}.
             resolved: 'The database on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} had almost reached its quota.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # A limit in bytes, independent of the quota.
         - alert: EtcdDatabaseNearQuota
-          expr: >-
-            etcd_monitor:db_size_bytes
-            > on (cluster) group_left () etcd_monitor:threshold{name="max_db_size_bytes"}
+          expr: |-
+            etcd_monitor:db_size_bytes > on (cluster) group_left () etcd_monitor:threshold{name="max_db_size_bytes"}
           for: 10m
           labels: {severity: warning, origin: exporter, kind: database_too_large, type: disk_usage}
           annotations:
             summary: 'The database on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is larger than the configured limit.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_too_large',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_too_large',member=%q}[2m]))"
-              $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              The database on {{ $labels.member }} in {{ $labels.cluster }} is {{ $value | humanize1024 }}B, above the
-              configured limit. etcd recommends at most 8 GiB: the larger the database, the longer startups, snapshots and
-              defragmentations take.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_too_large',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_too_large',member=%q}[2m]))" $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}} The database on {{ $labels.member }} in {{ $labels.cluster }} is {{ $value | humanize1024 }}B, above the configured limit. etcd recommends at most 8 GiB: the larger the database, the longer startups, snapshots and defragmentations take.
             resolved: 'The database on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was larger than the configured limit.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # A single resource takes up half of the space that may be used before
         # EtcdDatabaseNearQuota fires. The data is from the last census that a backup job
         # has pushed, if that is less than two days old.
         - alert: EtcdDatabaseResourceLarge
-          expr: >-
-            max by (cluster, resource) (etcd_monitor_census_resource_bytes{resource!="other"})
-            / on (cluster) group_left () min by (cluster) (etcd_monitor:db_quota_bytes)
-            > on (cluster) group_left () (etcd_monitor:threshold{name="db_quota_ratio_warning"} / 2)
-            and on (cluster)
-            time() - max by (cluster) (etcd_monitor_census_timestamp_seconds) < 172800
+          expr: |-
+            max by (cluster, resource) (etcd_monitor_census_resource_bytes{resource!="other"}) / on (cluster) group_left () min by (cluster) (etcd_monitor:db_quota_bytes) > on (cluster) group_left () (etcd_monitor:threshold{name="db_quota_ratio_warning"} / 2) and on (cluster) time() - max by (cluster) (etcd_monitor_census_timestamp_seconds) < 172800
           labels: {severity: warning, origin: exporter, kind: database_resource_large, type: disk_usage}
           annotations:
             summary: 'Much of the database of etcd cluster {{ $labels.cluster }} is taken up by {{ $labels.resource }}.'
-            description: >-
-              In the last backup of {{ $labels.cluster }}, {{ $labels.resource }} and its old revisions took
-              up {{ $value | printf "%.3g" | humanizePercentage }} of the database quota.
+            description: |-
+              In the last backup of {{ $labels.cluster }}, {{ $labels.resource }} and its old revisions took up {{ $value | printf "%.3g" | humanizePercentage }} of the database quota.
             resolved: 'Much of the database of etcd cluster {{ $labels.cluster }} was taken up by {{ $labels.resource }}.'
             command: etcd-monitor ctl census --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseResourceLarge.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # The minimum applies to the space that a defragmentation would free, not to
         # the space in use: a large, nearly empty file is exactly the case that
         # matters.
         - alert: EtcdDatabaseFragmented
-          expr: >-
-            etcd_monitor:db_size_bytes - on (cluster, member) etcd_monitor:db_in_use_bytes > 209715200
-            and on (cluster, member)
-            etcd_monitor:db_in_use_bytes / on (cluster, member) etcd_monitor:db_size_bytes < 0.5
+          expr: |-
+            etcd_monitor:db_size_bytes - on (cluster, member) etcd_monitor:db_in_use_bytes > 209715200 and on (cluster, member) etcd_monitor:db_in_use_bytes / on (cluster, member) etcd_monitor:db_size_bytes < 0.5
           for: 30m
           labels: {severity: info, origin: exporter, kind: database_fragmented, type: disk_usage}
           annotations:
             summary: 'More than half of the database on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is free space.'
-            description: >-
-              Defragmenting {{ $labels.member }} in {{ $labels.cluster }} would free {{ $value | humanize1024 }}B, which
-              counts towards the quota until then.
+            description: |-
+              Defragmenting {{ $labels.member }} in {{ $labels.cluster }} would free {{ $value | humanize1024 }}B, which counts towards the quota until then.
             resolved: 'Much of the database on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was free space.'
             command: etcd-monitor ctl defrag --dry-run --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # Only for clusters that have been compacted before. Some are never compacted
         # on purpose; for those, the alerts on the size are enough.
         - alert: EtcdCompactionStalled
-          expr: >-
-            etcd_monitor:revision - on (cluster) (etcd_monitor:revision offset 2h) > 10000
-            and on (cluster) changes(etcd_monitor:compact_revision[2h]) == 0
-            and on (cluster) etcd_monitor:compact_revision > 0
+          expr: |-
+            etcd_monitor:revision - on (cluster) (etcd_monitor:revision offset 2h) > 10000 and on (cluster) changes(etcd_monitor:compact_revision[2h]) == 0 and on (cluster) etcd_monitor:compact_revision > 0
           for: 30m
           labels: {severity: warning, origin: exporter, kind: compaction_stalled, type: disk_usage}
           annotations:
             summary: 'etcd cluster {{ $labels.cluster }} is no longer being compacted.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='compaction_stalled'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='compaction_stalled'}[2m]))"
-              $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              {{ $labels.cluster }} added {{ $value | printf "%.0f" }} revisions within two hours, and none were compacted.
-              Compaction worked before, so whatever ran it has stopped or runs rarely. Old revisions take up space until it runs.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='compaction_stalled'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='compaction_stalled'}[2m]))" $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}} {{ $labels.cluster }} added {{ $value | printf "%.0f" }} revisions within two hours, and none were compacted. Compaction worked before, so whatever ran it has stopped or runs rarely. Old revisions take up space until it runs.
             resolved: 'etcd cluster {{ $labels.cluster }} was not being compacted.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCompactionStalled.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
     # When the database will reach its quota.
     - name: etcd-monitor-growth
       rules:
         # The file, and the part of it in use, as fractions of the quota.
         - record: etcd_monitor:db_file_ratio
-          expr: >-
-            max by (cluster, member) (last_over_time(etcd_monitor_member_db_size_bytes[5m]))
-            / max by (cluster, member) (last_over_time(etcd_monitor_member_db_quota_bytes[5m]) > 0)
-
+          expr: |-
+            max by (cluster, member) (last_over_time(etcd_monitor_member_db_size_bytes[5m])) / max by (cluster, member) (last_over_time(etcd_monitor_member_db_quota_bytes[5m]) > 0)
         - record: etcd_monitor:db_data_ratio
-          expr: >-
-            max by (cluster, member) (last_over_time(etcd_monitor_member_db_in_use_bytes[5m]))
-            / max by (cluster, member) (last_over_time(etcd_monitor_member_db_quota_bytes[5m]) > 0)
-
+          expr: |-
+            max by (cluster, member) (last_over_time(etcd_monitor_member_db_in_use_bytes[5m])) / max by (cluster, member) (last_over_time(etcd_monitor_member_db_quota_bytes[5m]) > 0)
         # The growth within seven minutes (420 seconds; the range adds one evaluation). That
         # covers an import of five minutes, even with two minutes between scrapes.
         - record: etcd_monitor:db_file_burst_ratio
           expr: etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[8m])
-
         - record: etcd_monitor:db_data_burst_ratio
           expr: etcd_monitor:db_data_ratio - min_over_time(etcd_monitor:db_data_ratio[8m])
-
         # Slow growth: the fraction of the quota that the data will take in a day if that is over 1,
         # otherwise 0. The conditions exclude a cluster that was just filled.
         # Tested in rules/tests/exporter_all_history.yml and exporter_all_mixin.yml.
@@ -1318,7 +1098,6 @@ spec:
               unless etcd_monitor:db_size_bytes < 0.9 * max_over_time(etcd_monitor:db_in_use_bytes[2h])
             )
             or 0 * etcd_monitor:db_data_ratio
-
         # Fast growth: the seconds left until the quota is reached. In each branch, the first condition
         # is the forecast. The second subtracts the largest burst from the growth over a longer range,
         # which cancels out a single import or snapshot. The remaining growth must be significant
@@ -1345,7 +1124,6 @@ spec:
               and etcd_monitor:db_data_ratio - min_over_time(etcd_monitor:db_data_ratio[20m])
                 - max_over_time(etcd_monitor:db_data_burst_ratio[13m]) > (1 - etcd_monitor:db_data_ratio) / 8
             )
-
         # The seconds left. This series exists while the warning fires, and replaces `for`, which cannot
         # depend on the speed of the growth. The first block supplies the value, from the first estimate
         # that has one. The second block decides when the series begins and ends. Once begun, it continues
@@ -1385,13 +1163,10 @@ spec:
               # It continues until the file shrinks.
               or (etcd_monitor:db_filling_seconds unless etcd_monitor:db_file_ratio < 0.9 * max_over_time(etcd_monitor:db_file_ratio[8m]))
             )
-
         # The file has stopped growing, and the data grows at less than a fifth of its earlier rate.
         - record: etcd_monitor:db_growth_paused
-          expr: >-
-            max_over_time(etcd_monitor:db_data_burst_ratio[5m]) < max_over_time(etcd_monitor:db_data_burst_ratio[2h]) / 5
-            and etcd_monitor:db_file_burst_ratio == 0
-
+          expr: |-
+            max_over_time(etcd_monitor:db_data_burst_ratio[5m]) < max_over_time(etcd_monitor:db_data_burst_ratio[2h]) / 5 and etcd_monitor:db_file_burst_ratio == 0
         # The growth has paused, and most of it was compacted away. The file keeps its size, so it still
         # yields a forecast. That series is left running, so that new growth alerts at once.
         # Tested in rules/tests/exporter_growth_filling.yml.
@@ -1404,7 +1179,6 @@ spec:
             and etcd_monitor:db_file_ratio <= 0.95
             # Regular batches have been leaving more and more data behind.
             unless min_over_time(etcd_monitor:db_data_ratio[2h]) - min_over_time(etcd_monitor:db_data_ratio[6h]) > (1 - etcd_monitor:db_data_ratio) / 48
-
         # While the file is growing, the value is the exporter's own forecast, which the page and the
         # dashboards also show.
         # Tested in rules/tests/exporter_growth.yml and exporter_growth_filling.yml.
@@ -1422,34 +1196,22 @@ spec:
           labels: {severity: warning, origin: exporter, kind: database_filling_up, type: disk_usage}
           annotations:
             summary: 'The database on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is filling up.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q}[2m]))"
-              $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              {{ if $value }}{{ if printf "etcd_monitor:db_growth_paused{cluster=%q,member=%q}" $labels.cluster $labels.member | query -}}
-              The growth has paused. If it resumes,{{ else }}At its recent growth rate,{{ end }}
-              {{ $labels.member }} will reach its quota in about
-              {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }}
-              {{- else }}{{ $labels.member }} has little or no room left{{ end }}.
-              At the quota, {{ $labels.cluster }} will reject writes.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q}[2m]))" $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}} {{ if $value }}{{ if printf "etcd_monitor:db_growth_paused{cluster=%q,member=%q}" $labels.cluster $labels.member | query -}} The growth has paused. If it resumes,{{ else }}At its recent growth rate,{{ end }} {{ $labels.member }} will reach its quota in about {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }} {{- else }}{{ $labels.member }} has little or no room left{{ end }}. At the quota, {{ $labels.cluster }} will reject writes.
             resolved: 'The database on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was filling up.'
             command: etcd-monitor ctl census --live=30s --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # Exists if a database that is filling up has less than a quarter of an hour left, and its
         # file is over half the quota and still growing. Growth into free pages may be a regular batch.
         # The value is at least a minute, because 0 marks a held page.
         # Tested in rules/tests/exporter_growth_filling.yml and internal/tests/faulttest/batches_test.go.
         - record: etcd_monitor:db_seconds_left
-          expr: >-
+          expr: |-
             clamp_min(round(
               min by (cluster, member) (etcd_monitor_member_db_seconds_to_quota or etcd_monitor:db_filling_seconds) < 15 * 60
-            , 60), 60)
-            and on (cluster, member) etcd_monitor:db_filling_seconds
-            and on (cluster, member) etcd_monitor:db_file_ratio > 0.5
-            and on (cluster, member) etcd_monitor:db_file_ratio > etcd_monitor:db_file_ratio offset 3m
-
+            , 60), 60) and on (cluster, member) etcd_monitor:db_filling_seconds and on (cluster, member) etcd_monitor:db_file_ratio > 0.5 and on (cluster, member) etcd_monitor:db_file_ratio > etcd_monitor:db_file_ratio offset 3m
         # Databases for which the page must continue. Unlike keep_firing_for, this ends with a repair
         # and does not repeat an old forecast.
         # Tested in rules/tests/exporter_growth_filling.yml.
@@ -1463,7 +1225,6 @@ spec:
               and (last_over_time(etcd_monitor:db_seconds_left[6m]) or min_over_time(etcd_monitor:db_filling_seconds[6m]) < 15 * 60)
               unless etcd_monitor:db_growth_undone
             )
-
         # Tested in rules/tests/exporter_growth_filling.yml.
         - alert: EtcdDatabaseFillingUp
           expr: |-
@@ -1480,18 +1241,13 @@ spec:
           labels: {severity: critical, origin: exporter, kind: database_filling_up, type: disk_usage}
           annotations:
             summary: 'The database on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is about to reach its quota.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q}[2m]))"
-              $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              {{ if $value }}At its recent growth rate, {{ $labels.member }} will be full in about
-              {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }}{{ else }}Recovery of {{ $labels.member }} has not
-              been confirmed{{ end }}. At the quota, {{ $labels.cluster }} will reject writes.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_filling_up',member=%q}[2m]))" $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}} {{ if $value }}At its recent growth rate, {{ $labels.member }} will be full in about {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }}{{ else }}Recovery of {{ $labels.member }} has not been confirmed{{ end }}. At the quota, {{ $labels.cluster }} will reject writes.
             resolved: 'The database on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was about to reach its quota.'
             command: etcd-monitor ctl census --live=30s --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
     # Certificates that endpoints present, and the exporter's own. The limits leave
     # time first for automatic renewal, then for a person to step in.
     - name: etcd-monitor-certificates
@@ -1499,25 +1255,21 @@ spec:
         # The range equals that of the page. Otherwise this warning would be sent when the page ends
         # and stops muting it.
         - alert: EtcdCertificateExpiring
-          expr: >-
+          expr: |-
             min by (cluster, endpoint, file, subject) (label_replace(label_join(
               last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[12m])
-            , "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")) - time()
-            < on (cluster) group_left () etcd_monitor:threshold{name="certificate_warning_seconds"}
+            , "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")) - time() < on (cluster) group_left () etcd_monitor:threshold{name="certificate_warning_seconds"}
           for: 1h
           labels: {severity: warning, origin: exporter, kind: certificate_expiring, type: certificate}
           annotations:
             summary: 'A certificate for etcd cluster {{ $labels.cluster }} {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }}{{ end }}.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q}[2m]))"
-              $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) | query }}{{ .Labels.cause }} {{ end -}}
-              Renew {{ $labels.subject }} ({{ or $labels.file $labels.endpoint }}) for {{ $labels.cluster }}.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q}[2m]))" $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) | query }}{{ .Labels.cause }} {{ end -}} Renew {{ $labels.subject }} ({{ or $labels.file $labels.endpoint }}) for {{ $labels.cluster }}.
             resolved: 'A certificate for etcd cluster {{ $labels.cluster }} was about to expire, or had expired.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCertificateExpiring.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # The range is short enough to end the page within a quarter of an hour after a member is
         # removed.
         # Tested in rules/tests/exporter_certificates.yml.
@@ -1554,58 +1306,46 @@ spec:
           labels: {severity: critical, origin: exporter, kind: certificate_expiring, type: certificate}
           annotations:
             summary: 'A certificate for etcd cluster {{ $labels.cluster }} {{ if lt $value 0.0 }}has expired{{ else if $value }}expires in {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }}{{ else }}was about to expire when it was last seen{{ end }}.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q}[2m]))"
-              $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) | query }}{{ .Labels.cause }} {{ end -}}
-              TLS connections fail once a certificate has expired. Renew {{ $labels.subject }}
-              ({{ or $labels.file $labels.endpoint }}) for {{ $labels.cluster }}.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q}[2m]))" $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) | query }}{{ .Labels.cause }} {{ end -}} TLS connections fail once a certificate has expired. Renew {{ $labels.subject }} ({{ or $labels.file $labels.endpoint }}) for {{ $labels.cluster }}.
             resolved: 'A certificate for etcd cluster {{ $labels.cluster }} was about to expire, or had expired.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCertificateExpiring.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
     # These rules apply only if the configuration says where the backups are. If two
     # exporters disagree, the one that sees a newer backup is right: the other may be
     # reading a different directory.
     - name: etcd-monitor-backups
       rules:
         - alert: EtcdSnapshotTooOld
-          expr: >-
-            time() - max by (cluster) (last_over_time(etcd_monitor_snapshot_last_success_timestamp_seconds[15m]))
-            > on (cluster) group_left () etcd_monitor:threshold{name="snapshot_max_age_seconds"}
+          expr: |-
+            time() - max by (cluster) (last_over_time(etcd_monitor_snapshot_last_success_timestamp_seconds[15m])) > on (cluster) group_left () etcd_monitor:threshold{name="snapshot_max_age_seconds"}
           for: 10m
           labels: {severity: warning, origin: exporter, kind: snapshot_too_old, type: backup}
           annotations:
             summary: 'The last backup of etcd cluster {{ $labels.cluster }} is {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }} old.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_too_old'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_too_old'}[2m]))"
-              $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              The backups of {{ $labels.cluster }} have stopped or are failing. A restore would lose all later changes.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_too_old'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_too_old'}[2m]))" $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}} The backups of {{ $labels.cluster }} have stopped or are failing. A restore would lose all later changes.
             resolved: 'The last backup of etcd cluster {{ $labels.cluster }} was too old.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotTooOld.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # Since when the first backup has been awaited. It is -Inf once there was a backup or the alert
         # has fired, so that backups that vanish are not mistaken for a new cluster.
         - record: etcd_monitor:first_snapshot_awaited_timestamp_seconds
-          expr: >-
+          expr: |-
             (
               -Inf * group by (cluster) (etcd_monitor_snapshots > 0 or ALERTS{alertname="EtcdSnapshotNeverTaken",alertstate="firing"})
               or min by (cluster) (last_over_time(etcd_monitor:first_snapshot_awaited_timestamp_seconds[1d]))
               or time() * group by (cluster) (etcd_monitor_snapshots)
-            )
-            and on (cluster) last_over_time(etcd_monitor_snapshots[15m])
-
+            ) and on (cluster) last_over_time(etcd_monitor_snapshots[15m])
         # The first backup may take as long as a backup may be old, of which `for` is the last hour.
         # A location that cannot be read gets only that hour.
         - alert: EtcdSnapshotNeverTaken
-          expr: >-
-            max by (cluster) (last_over_time(etcd_monitor_snapshots[15m])
-            or last_over_time(etcd_monitor_snapshots_readable[15m]) == 0) == 0
-            unless on (cluster) (
+          expr: |-
+            max by (cluster) (last_over_time(etcd_monitor_snapshots[15m]) or last_over_time(etcd_monitor_snapshots_readable[15m]) == 0) == 0 unless on (cluster) (
               time() - etcd_monitor:first_snapshot_awaited_timestamp_seconds
               < on (cluster) etcd_monitor:threshold{name="snapshot_max_age_seconds"} - 3600
             )
@@ -1613,20 +1353,17 @@ spec:
           labels: {severity: warning, origin: exporter, kind: snapshot_never_taken, type: backup}
           annotations:
             summary: 'No backup was found for etcd cluster {{ $labels.cluster }}.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_never_taken'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_never_taken'}[2m]))"
-              $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              The configured backup location for {{ $labels.cluster }} is empty or cannot be read.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_never_taken'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_never_taken'}[2m]))" $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}} The configured backup location for {{ $labels.cluster }} is empty or cannot be read.
             resolved: 'etcd cluster {{ $labels.cluster }} had no known backup.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotNeverTaken.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # Not every backup has to be tested, but one in seven must be. If there has been
         # no backup since the last test, the two alerts above fire instead.
         - alert: EtcdSnapshotUnproven
-          expr: >-
+          expr: |-
             (
               max by (cluster) (last_over_time(etcd_monitor_snapshots_proven[15m])) == 0
               and on (cluster) last_over_time(etcd_monitor_snapshots[15m]) > 0
@@ -1643,14 +1380,13 @@ spec:
           labels: {severity: warning, origin: exporter, kind: snapshot_unproven, type: backup}
           annotations:
             summary: 'No recent backup of etcd cluster {{ $labels.cluster }} has been tested by restoring it.'
-            description: >-
+            description: |-
               There are backups of {{ $labels.cluster }}, but none of the recent ones is known to have passed a test restore.
             resolved: 'etcd cluster {{ $labels.cluster }} had no recent backup that was known to have passed a test restore.'
             command: etcd-monitor render runbook EtcdSnapshotUnproven
             run_on: the exporter's host
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotUnproven.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
     # Restarts between two scrapes, which EtcdLatencySLOBurn ignores. This is a separate group because
     # the PrometheusRule that contains the alert has no room for it.
     - name: etcd-monitor-restarts
@@ -1666,7 +1402,6 @@ spec:
             unless on (cluster, member) min_over_time(etcd_monitor_member_up[8m]) == 0
             # A fast crash loop or an outage.
             unless on (cluster) (resets(etcd_monitor_member_cpu_seconds_total[8m]) > 1 or min_over_time(etcd_monitor_cluster_has_quorum[8m]) == 0)
-
         # The part of the bad probes that is due to one restart between two scrapes. These probes still
         # use up the error budget, because the restart may be the first of a crash loop. For the same
         # reason, the alerts subtract them only when `for` is about to elapse.
@@ -1683,16 +1418,13 @@ spec:
               and on (cluster, member) etcd_monitor:member_restarted
             )
             or on (cluster, member, op) 0 * etcd_monitor:probes:rate5m
-
         # The rate of a single restart lasts for a sixth of the 30 minutes. In a crash loop, there is no series.
         - record: etcd_monitor:probes_bad_without_restart:ratio30m
-          expr: >-
+          expr: |-
             quantile by (cluster, op) (0.5,
               (avg_over_time(etcd_monitor:probes_bad:rate5m[30m]) - max_over_time(etcd_monitor:probes_restart:rate5m[30m]) / 6)
               / avg_over_time(etcd_monitor:probes:rate5m[30m])
-            )
-            unless on (cluster) resets(etcd_monitor_member_cpu_seconds_total[25m]) > 1
-
+            ) unless on (cluster) resets(etcd_monitor_member_cpu_seconds_total[25m]) > 1
     # Latency and availability as measured by the exporter's probes: about one read of
     # each kind per second and member, plus writes if they are enabled. Probes run
     # even when clients are idle, so there is always data.
@@ -1761,29 +1493,25 @@ spec:
         - record: etcd_monitor:latency_bound
           expr: max by (cluster) (2.5 < etcd_monitor:threshold{name="max_latency_seconds"})
           labels: {le: "5.0"}
-
     - name: etcd-monitor-probes
       rules:
         # Timeouts are added to the last classic bucket. If Prometheus stores only native
         # histograms, that gives NaN. The fallback is the native histogram that includes timeouts.
         # If Prometheus only converts classic buckets, that one has no bounds, and gives Inf.
         - record: etcd_monitor:probe_latency_seconds:p99
-          expr: >-
+          expr: |-
             histogram_quantile(0.99, sum by (cluster, member, op, le) (
               rate(etcd_monitor_probe_duration_seconds_bucket[5m])
               or label_replace(rate(etcd_monitor_probe_errors_total{reason="timeout"}[5m]), "le", "+Inf", "", "")
-            )) >= 0
-            or histogram_quantile(0.99, sum by (cluster, member, op) (rate(etcd_monitor_probe_wait_seconds[5m]))) < Inf
-            or histogram_quantile(0.99, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
+            )) >= 0 or histogram_quantile(0.99, sum by (cluster, member, op) (rate(etcd_monitor_probe_wait_seconds[5m]))) < Inf or histogram_quantile(0.99, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
         - record: etcd_monitor:probes_answered:rate5m
-          expr: >-
-            sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds_count[5m]))
-            or sum by (cluster, member, op) (rate(etcd_monitor_probes_answered_total[5m]))
+          expr: |-
+            sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds_count[5m])) or sum by (cluster, member, op) (rate(etcd_monitor_probes_answered_total[5m]))
         # histogram_fraction() needs a literal number as its bound, so each bound is spelled
         # out. If no probe was answered, the fraction is NaN. `>= 0` removes that, because it
         # would spoil the sums of the next six hours.
         - record: etcd_monitor:probes_slow:rate5m
-          expr: >-
+          expr: |-
             etcd_monitor:probes_answered:rate5m - on (cluster, member, op) (
               sum by (cluster, member, op) (
                 rate(etcd_monitor_probe_duration_seconds_bucket[5m])
@@ -1848,15 +1576,13 @@ spec:
         # Missing permissions or a wrong CA are problems of our configuration, not
         # failures of etcd.
         - record: etcd_monitor:probes_failed:rate5m
-          expr: >-
+          expr: |-
             sum by (cluster, member, op) (rate(etcd_monitor_probe_errors_total{
               reason!~"auth|denied|dns|tls|tls_unknown_ca|tls_name_mismatch|tls_client_cert_rejected|unimplemented|wrong_member"
-            }[5m]))
-            or on (cluster, member, op) etcd_monitor:probes_answered:rate5m * 0
+            }[5m])) or on (cluster, member, op) etcd_monitor:probes_answered:rate5m * 0
         - record: etcd_monitor:probes:rate5m
-          expr: >-
-            (etcd_monitor:probes_answered:rate5m or etcd_monitor:probes_failed:rate5m * 0)
-            + on (cluster, member, op) etcd_monitor:probes_failed:rate5m
+          expr: |-
+            (etcd_monitor:probes_answered:rate5m or etcd_monitor:probes_failed:rate5m * 0) + on (cluster, member, op) etcd_monitor:probes_failed:rate5m
         # The failures of a member that was down do not count while a majority was up. In a
         # rolling restart every member has some, although clients could always use the others.
         # The ranges cover the range of the rate, plus the scrape before it. While all members are
@@ -1880,68 +1606,50 @@ spec:
               # Ignored failures count as 0.
               or etcd_monitor:probes_failed:rate5m * 0
             )
-
         # The fraction of probes that were slow or failed, for the median member: clients
         # can switch to another member. One slow or dead member has its own alerts;
         # once half of them are affected, the service is.
         - record: etcd_monitor:probes_bad:ratio5m
-          expr: >-
-            quantile by (cluster, op) (0.5,
-            etcd_monitor:probes_bad:rate5m / etcd_monitor:probes:rate5m)
+          expr: |-
+            quantile by (cluster, op) (0.5, etcd_monitor:probes_bad:rate5m / etcd_monitor:probes:rate5m)
         - record: etcd_monitor:probes_bad:ratio30m
-          expr: >-
-            quantile by (cluster, op) (0.5,
-            sum_over_time(etcd_monitor:probes_bad:rate5m[30m]) / sum_over_time(etcd_monitor:probes:rate5m[30m]))
+          expr: |-
+            quantile by (cluster, op) (0.5, sum_over_time(etcd_monitor:probes_bad:rate5m[30m]) / sum_over_time(etcd_monitor:probes:rate5m[30m]))
         - record: etcd_monitor:probes_bad:ratio1h
-          expr: >-
-            quantile by (cluster, op) (0.5,
-            sum_over_time(etcd_monitor:probes_bad:rate5m[1h]) / sum_over_time(etcd_monitor:probes:rate5m[1h]))
+          expr: |-
+            quantile by (cluster, op) (0.5, sum_over_time(etcd_monitor:probes_bad:rate5m[1h]) / sum_over_time(etcd_monitor:probes:rate5m[1h]))
         - record: etcd_monitor:probes_bad:ratio6h
-          expr: >-
-            quantile by (cluster, op) (0.5,
-            sum_over_time(etcd_monitor:probes_bad:rate5m[6h]) / sum_over_time(etcd_monitor:probes:rate5m[6h]))
-
+          expr: |-
+            quantile by (cluster, op) (0.5, sum_over_time(etcd_monitor:probes_bad:rate5m[6h]) / sum_over_time(etcd_monitor:probes:rate5m[6h]))
         # This is per member, to distinguish one slow member from a slow cluster. With only one probe
         # every ten seconds, the 99th percentile is a single sample, so at least two must be slow.
         # Interpolation can lift the percentile above a limit that lies inside a bucket, so some probes
         # must be beyond that bucket. A percentile beyond the last bucket is reported as its bound, 5 s.
         # The timeouts of a member that was down raise its percentile, but must not fire this alert.
         - alert: EtcdProbeLatencyHigh
-          expr: >-
+          expr: |-
             (
               etcd_monitor:probe_latency_seconds:p99 > on (cluster) group_left () etcd_monitor:threshold{name="max_latency_seconds"}
               or etcd_monitor:probe_latency_seconds:p99 >= 5
-            )
-            and on (cluster, member, op) (etcd_monitor:probes_answered:rate5m >= 0.12 or etcd_monitor:probes_slow:rate5m > 1.5 / 300)
-            unless on (cluster, member, op) etcd_monitor:probes_slow:rate5m < 0.001 * etcd_monitor:probes_answered:rate5m
-            unless on (cluster, member, op) (etcd_monitor:probes_bad:rate5m < 0.01 * etcd_monitor:probes:rate5m and etcd_monitor:probes_failed:rate5m > 0)
-            unless on (cluster, member) max_over_time(etcd_monitor_member_defrag_inflight[10m]) == 1
+            ) and on (cluster, member, op) (etcd_monitor:probes_answered:rate5m >= 0.12 or etcd_monitor:probes_slow:rate5m > 1.5 / 300) unless on (cluster, member, op) etcd_monitor:probes_slow:rate5m < 0.001 * etcd_monitor:probes_answered:rate5m unless on (cluster, member, op) (etcd_monitor:probes_bad:rate5m < 0.01 * etcd_monitor:probes:rate5m and etcd_monitor:probes_failed:rate5m > 0) unless on (cluster, member) max_over_time(etcd_monitor_member_defrag_inflight[10m]) == 1
           for: 5m
           keep_firing_for: 3m
           labels: {severity: warning, origin: exporter, kind: latency_high, type: high_latency}
           annotations:
             summary: '{{ with $labels.member }}Member {{ . }} of {{ end }}etcd cluster {{ $labels.cluster }} is slow ({{ $labels.op }}).'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='latency_high',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='latency_high',member=%q}[2m]))"
-              $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              The 99th percentile latency of {{ $labels.op }} probes{{ with $labels.member }} through {{ . }}{{ end }} in {{ $labels.cluster }} is
-              {{ $value | printf "%.3g" | humanizeDuration }}{{ range printf
-              "etcd_monitor:threshold{cluster=%q,name=\"max_latency_seconds\"}" $labels.cluster | query }}; the limit is
-              {{ .Value | humanizeDuration }}{{ end }}.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='latency_high',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='latency_high',member=%q}[2m]))" $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}} The 99th percentile latency of {{ $labels.op }} probes{{ with $labels.member }} through {{ . }}{{ end }} in {{ $labels.cluster }} is {{ $value | printf "%.3g" | humanizeDuration }}{{ range printf "etcd_monitor:threshold{cluster=%q,name=\"max_latency_seconds\"}" $labels.cluster | query }}; the limit is {{ .Value | humanizeDuration }}{{ end }}.
             resolved: '{{ with $labels.member }}Member {{ . }} of {{ end }}etcd cluster {{ $labels.cluster }} was slow ({{ $labels.op }}).'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # Objective: 99.9 % of probes within the limit, over 30 days. At 14.4 times the allowed
         # failure rate, the error budget is gone in two days; at 6 times, in five. The short window
         # ends the alert soon after the problem does.
         - record: etcd_monitor:probes_bad:fast_burn
-          expr: >-
-            etcd_monitor:probes_bad:ratio1h > 14.4 * 0.001
-            and on (cluster, op) etcd_monitor:probes_bad:ratio5m > 14.4 * 0.001
-
+          expr: |-
+            etcd_monitor:probes_bad:ratio1h > 14.4 * 0.001 and on (cluster, op) etcd_monitor:probes_bad:ratio5m > 14.4 * 0.001
         # Whether probes were slow or failed in the last two minutes, 1 or 0. Each fall to 0 marks the
         # end of an episode.
         - record: etcd_monitor:probes_bad:ongoing
@@ -1957,7 +1665,6 @@ spec:
               histogram_quantile(0.99, sum by (cluster, op, le) (rate(etcd_monitor_probe_duration_seconds_bucket[2m]))) >= 0
               or histogram_quantile(0.99, sum by (cluster, op) (rate(etcd_monitor_probe_duration_seconds[2m]))) >= 0
             ) > bool on (cluster) group_left () clamp_max(etcd_monitor:threshold{name="max_latency_seconds"}, 4.999)
-
         # There are enough probes and enough history, and no outage page already reports that requests
         # are failing.
         - record: etcd_monitor:probes_conclusive
@@ -1977,7 +1684,6 @@ spec:
               ) <= 14.4 * 0.001
               and on (cluster, op) etcd_monitor:probes_bad:fast_burn offset 2m
             )
-
         # Tested in rules/tests/exporter_latency_burn.yml.
         - alert: EtcdLatencySLOBurn
           expr: |-
@@ -1999,31 +1705,21 @@ spec:
           labels: {severity: critical, origin: exporter, kind: latency_slo_burn, type: high_latency}
           annotations:
             summary: 'Many requests to etcd cluster {{ $labels.cluster }} are slow or failing ({{ $labels.op }}).'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'}[2m]))"
-              $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              {{ if $value }}In the last hour, {{ $value | printf "%.3g" | humanizePercentage }} of probes to
-              {{ $labels.cluster }} failed or were slow. The objective allows 0.1%{{ else }}{{ $labels.cluster }} cannot be
-              measured right now. The alert keeps firing until recovery is confirmed{{ end }}.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'}[2m]))" $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}} {{ if $value }}In the last hour, {{ $value | printf "%.3g" | humanizePercentage }} of probes to {{ $labels.cluster }} failed or were slow. The objective allows 0.1%{{ else }}{{ $labels.cluster }} cannot be measured right now. The alert keeps firing until recovery is confirmed{{ end }}.
             resolved: 'Too many {{ $labels.op }} probes of etcd cluster {{ $labels.cluster }} were slow or failed.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLatencySLOBurn.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # An outage that had its own alert stays in the long windows after its repair. It
         # counts only if the failures go on. A single restart of each member does not count either.
         - alert: EtcdLatencySLOBurn
-          expr: >-
-            etcd_monitor:probes_bad:ratio6h > 6 * 0.001
-            and on (cluster, op) etcd_monitor:probes_bad:ratio30m > 6 * 0.001
-            and on (cluster, op) sum by (cluster, op) (etcd_monitor:probes:rate5m) >= 0.02
-            and on (cluster, op) last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 3h)
-            unless on (cluster, op) (
+          expr: |-
+            etcd_monitor:probes_bad:ratio6h > 6 * 0.001 and on (cluster, op) etcd_monitor:probes_bad:ratio30m > 6 * 0.001 and on (cluster, op) sum by (cluster, op) (etcd_monitor:probes:rate5m) >= 0.02 and on (cluster, op) last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 3h) unless on (cluster, op) (
               etcd_monitor:probes_bad:ratio5m <= 6 * 0.001
               and on (cluster) last_over_time(ALERTS{origin="exporter",kind=~"quorum_lost|cluster_unreachable|alarm_active|network_partition|latency_high|wal_fsync_slow|peer_round_trip_slow",severity!="none",alertstate="firing"}[35m])
-            )
-            unless on (cluster, op) (
+            ) unless on (cluster, op) (
               etcd_monitor:probes_bad_without_restart:ratio30m <= 6 * 0.001
               and on (cluster, op) min_over_time(etcd_monitor:probes_bad:ratio30m[15m]) > 6 * 0.001
             )
@@ -2031,17 +1727,13 @@ spec:
           labels: {severity: warning, origin: exporter, kind: latency_slo_burn, type: high_latency}
           annotations:
             summary: 'In recent hours, too many requests to etcd cluster {{ $labels.cluster }} were slow or failed ({{ $labels.op }}).'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'}[2m]))"
-              $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              In the last six hours, {{ $value | printf "%.3g" | humanizePercentage }} of probes to {{ $labels.cluster }}
-              failed or were slow. The objective allows 0.1%.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'}[2m]))" $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}} In the last six hours, {{ $value | printf "%.3g" | humanizePercentage }} of probes to {{ $labels.cluster }} failed or were slow. The objective allows 0.1%.
             resolved: 'Too many {{ $labels.op }} probes of etcd cluster {{ $labels.cluster }} were slow or failed.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLatencySLOBurn.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
     # The following groups use the digest: the members' own metrics, as passed on by
     # the exporter. With --no-collector.digest these rules stay silent;
     # etcd-native.rules.yml has the same alerts for members that Prometheus scrapes
@@ -2054,31 +1746,28 @@ spec:
         # native histogram, and vmalert does not start with that function. Proposals are
         # counted instead, because they cause the syncs and commits.
         - record: etcd_monitor:wal_fsync_seconds:p99
-          expr: >-
+          expr: |-
             (
               histogram_quantile(0.99, sum by (cluster, member, le) (rate(etcd_monitor_member_wal_fsync_duration_seconds_bucket[5m])))
               or histogram_quantile(0.99, sum by (cluster, member) (rate(etcd_monitor_member_wal_fsync_duration_seconds[5m])))
-            )
-            unless on (cluster, member) (
+            ) unless on (cluster, member) (
               max by (cluster, member) (rate(etcd_monitor_member_wal_fsync_duration_seconds_count[5m]))
               or max by (cluster, member) (rate(etcd_monitor_member_proposals_committed[5m]))
             ) < 0.1
         - record: etcd_monitor:backend_commit_seconds:p99
-          expr: >-
+          expr: |-
             (
               histogram_quantile(0.99, sum by (cluster, member, le) (rate(etcd_monitor_member_backend_commit_duration_seconds_bucket[5m])))
               or histogram_quantile(0.99, sum by (cluster, member) (rate(etcd_monitor_member_backend_commit_duration_seconds[5m])))
-            )
-            unless on (cluster, member) (
+            ) unless on (cluster, member) (
               max by (cluster, member) (rate(etcd_monitor_member_backend_commit_duration_seconds_count[5m]))
               or max by (cluster, member) (rate(etcd_monitor_member_proposals_committed[5m]))
             ) < 0.1
-
         # etcd's buckets double from 1 ms, and interpolation would turn syncs of 65 ms into 127 ms. So
         # this is the highest of three lower bounds: the bottom of the percentile's bucket, the mean,
         # and the bound that the exporter reports. The last two count only if they lie in that bucket.
         - record: etcd_monitor:wal_fsync_seconds:p99_floor
-          expr: >-
+          expr: |-
             max by (cluster, member) (
               0.001 * 2 ^ (ceil(log2(etcd_monitor:wal_fsync_seconds:p99 / 0.001)) - 1)
               or label_replace(
@@ -2090,7 +1779,7 @@ spec:
               <= on (cluster, member) group_left () 0.001 * 2 ^ ceil(log2(etcd_monitor:wal_fsync_seconds:p99 / 0.001))
             )
         - record: etcd_monitor:backend_commit_seconds:p99_floor
-          expr: >-
+          expr: |-
             max by (cluster, member) (
               0.001 * 2 ^ (ceil(log2(etcd_monitor:backend_commit_seconds:p99 / 0.001)) - 1)
               or label_replace(
@@ -2101,43 +1790,35 @@ spec:
               or last_over_time(etcd_monitor_member_backend_commit_p99_floor_seconds[3m])
               <= on (cluster, member) group_left () 0.001 * 2 ^ ceil(log2(etcd_monitor:backend_commit_seconds:p99 / 0.001))
             )
-
         # A process that gets no CPU time measures slow syncs too, so the texts do not blame the disk.
         - alert: EtcdWALFsyncSlow
-          expr: >-
-            etcd_monitor:wal_fsync_seconds:p99_floor
-            >= on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_warning"}
+          expr: |-
+            etcd_monitor:wal_fsync_seconds:p99_floor >= on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_warning"}
           for: 10m
           labels: {severity: warning, origin: exporter, kind: wal_fsync_slow, type: high_latency}
           annotations:
             summary: 'Disk syncs on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} are slow.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q}[2m]))"
-              $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              WAL syncs on {{ $labels.member }} in {{ $labels.cluster }} are taking over {{ $value | humanizeDuration }} (p99). Below
-              10ms is healthy. Every write waits for a sync.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q}[2m]))" $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}} WAL syncs on {{ $labels.member }} in {{ $labels.cluster }} are taking over {{ $value | humanizeDuration }} (p99). Below 10ms is healthy. Every write waits for a sync.
             resolved: 'Disk syncs on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were slow.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # The percentile if it reaches the critical limit, 0 if it does not, and absent if that is
         # unknown.
         - record: etcd_monitor:wal_fsync_seconds:critical
-          expr: >-
+          expr: |-
             etcd_monitor:wal_fsync_seconds:p99_floor * on (cluster, member) (
               etcd_monitor:wal_fsync_seconds:p99_floor >= bool on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"}
             )
-
         # Whether syncs took at least half that limit (one bucket less) in the last two minutes, 1 or 0.
         - record: etcd_monitor:wal_fsync_slow:ongoing
-          expr: >-
+          expr: |-
             max by (cluster, member) (
               histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds_bucket[2m])) >= 0
               or histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds[2m])) >= 0
             ) >= bool on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_critical"} / 2
-
         # Slow syncs that justify a page. If the whole cluster is affected, the page starts early, so
         # that it names the cause before EtcdLatencySLOBurn fires.
         - record: etcd_monitor:wal_fsync_harmful
@@ -2151,19 +1832,17 @@ spec:
             # Neither a defragmentation nor a single episode that is over counts.
             unless on (cluster, member) max_over_time(etcd_monitor_member_defrag_inflight[6m]) == 1
             unless (etcd_monitor:wal_fsync_slow:ongoing == 0 and resets(etcd_monitor:wal_fsync_slow:ongoing[1h]) == 1)
-
         # Members whose percentile may be missing although they are not idle. Either they were unseen, or
         # their disk is so slow that too few syncs complete, which pending proposals or syncs of over a
         # second indicate.
         - record: etcd_monitor:wal_fsync_unseen
-          expr: >-
+          expr: |-
             group by (cluster, member) (
               last_over_time(etcd_monitor:member_unseen[5m])
               or max_over_time(etcd_monitor_member_proposals_pending[5m]) > 0
               or histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds_bucket[5m])) > 1
               or histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds[5m])) > 1
             )
-
         # Tested in rules/tests/exporter_disk.yml and exporter_all_unseen.yml.
         - alert: EtcdWALFsyncSlow
           expr: |-
@@ -2184,22 +1863,17 @@ spec:
           labels: {severity: critical, origin: exporter, kind: wal_fsync_slow, type: high_latency}
           annotations:
             summary: 'Disk syncs on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} are very slow.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q}[2m]))"
-              $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              {{ if $value }}WAL syncs on {{ $labels.member }} in {{ $labels.cluster }} are taking over
-              {{ $value | humanizeDuration }} (p99). Expect timeouts and failed writes{{ else }}{{ $labels.member }} in
-              {{ $labels.cluster }} cannot be measured right now. The alert keeps firing until recovery is confirmed{{ end }}.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q}[2m]))" $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}} {{ if $value }}WAL syncs on {{ $labels.member }} in {{ $labels.cluster }} are taking over {{ $value | humanizeDuration }} (p99). Expect timeouts and failed writes{{ else }}{{ $labels.member }} in {{ $labels.cluster }} cannot be measured right now. The alert keeps firing until recovery is confirmed{{ end }}.
             resolved: 'Disk syncs on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were slow enough to make writes fail.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # Three stalls in an hour, counted like the changes in EtcdLeaderFlapping. VictoriaMetrics
         # counts the first sample as a change, so causes that never occurred must be excluded.
         - alert: EtcdMemberStalling
-          expr: >-
+          expr: |-
             max by (cluster, member) (sum without (cause) (
               last_over_time(etcd_monitor_member_stalls_total[1h]) - min_over_time(etcd_monitor_member_stalls_total[1h])
               or label_replace(
@@ -2211,39 +1885,28 @@ spec:
           labels: {severity: warning, origin: exporter, kind: member_stalling, type: high_latency}
           annotations:
             summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} keeps stalling.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_stalling',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_stalling',member=%q}[2m]))"
-              $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              {{ $labels.member }} in {{ $labels.cluster }} stalled at least {{ $value | printf "%.0f" }} times in the last hour, for
-              seconds at a time. Each stall can expire leases and interrupt clients.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_stalling',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_stalling',member=%q}[2m]))" $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}} {{ $labels.member }} in {{ $labels.cluster }} stalled at least {{ $value | printf "%.0f" }} times in the last hour, for seconds at a time. Each stall can expire leases and interrupt clients.
             resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} stalled repeatedly.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberStalling.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # A defragmentation counts as one long commit.
         - alert: EtcdBackendCommitSlow
-          expr: >-
-            etcd_monitor:backend_commit_seconds:p99_floor
-            >= on (cluster) group_left () etcd_monitor:threshold{name="backend_commit_p99_seconds"}
-            unless on (cluster, member)
-            max by (cluster, member) (max_over_time(etcd_monitor_member_defrag_inflight[10m])) == 1
+          expr: |-
+            etcd_monitor:backend_commit_seconds:p99_floor >= on (cluster) group_left () etcd_monitor:threshold{name="backend_commit_p99_seconds"} unless on (cluster, member) max by (cluster, member) (max_over_time(etcd_monitor_member_defrag_inflight[10m])) == 1
           for: 10m
           labels: {severity: warning, origin: exporter, kind: backend_commit_slow, type: high_latency}
           annotations:
             summary: 'Database commits on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} are slow.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='backend_commit_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='backend_commit_slow',member=%q}[2m]))"
-              $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              Commits on {{ $labels.member }} in {{ $labels.cluster }} are taking over {{ $value | humanizeDuration }} (p99). Below
-              25ms is healthy.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='backend_commit_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='backend_commit_slow',member=%q}[2m]))" $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}} Commits on {{ $labels.member }} in {{ $labels.cluster }} are taking over {{ $value | humanizeDuration }} (p99). Below 25ms is healthy.
             resolved: 'Database commits on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were slow.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBackendCommitSlow.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # Members probe their peers even without traffic. Half of the samples include setting up a
         # connection, with DNS and TLS, so the lower quartile is the median of those that measure the
         # network. Only the lower bound of its bucket is certain; buckets double from 0.1 ms. For a
@@ -2254,12 +1917,11 @@ spec:
         # A read through a follower takes two round trips, so a raised latency limit allows for longer ones.
         # The limit's series can end before the range is empty, and then 0 stands in for it.
         - alert: EtcdPeerRoundTripSlow
-          expr: >-
+          expr: |-
             0.0001 * 2 ^ (ceil(log2((
               histogram_quantile(0.25, sum by (cluster, member, peer, le) (rate(etcd_monitor_member_peer_round_trip_duration_seconds_bucket[5m])))
               or histogram_quantile(0.25, sum by (cluster, member, peer) (rate(etcd_monitor_member_peer_round_trip_duration_seconds[5m])))
-            ) / 0.0001)) - 1) >= 0.15
-            >= on (cluster) group_left () (
+            ) / 0.0001)) - 1) >= 0.15 >= on (cluster) group_left () (
               etcd_monitor:threshold{name="max_latency_seconds"} / 2 or on (cluster) 0 * group by (cluster)
               (last_over_time(etcd_monitor_member_peer_round_trip_duration_seconds_bucket{le="+Inf"}[5m]) or last_over_time(etcd_monitor_member_peer_round_trip_duration_seconds[5m]))
             )
@@ -2268,56 +1930,34 @@ spec:
           labels: {severity: warning, origin: exporter, kind: peer_round_trip_slow, type: high_latency}
           annotations:
             summary: 'The network from {{ $labels.member }} to {{ $labels.peer }} in etcd cluster {{ $labels.cluster }} is slow.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='peer_round_trip_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='peer_round_trip_slow',member=%q}[2m]))"
-              $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              Most round trips from {{ $labels.member }} to {{ $labels.peer }} in {{ $labels.cluster }} take more than
-              {{ $value | humanizeDuration }}, including the peer's response time. They must fit within the heartbeat interval (100ms
-              by default).
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='peer_round_trip_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='peer_round_trip_slow',member=%q}[2m]))" $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}} Most round trips from {{ $labels.member }} to {{ $labels.peer }} in {{ $labels.cluster }} take more than {{ $value | humanizeDuration }}, including the peer's response time. They must fit within the heartbeat interval (100ms by default).
             resolved: 'The network from member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} to its peer {{ $labels.peer }} was slow.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdPeerRoundTripSlow.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-        # Expected, and never sent to anyone: Alertmanager uses it to mute other
-        # alerts for the same member.
-        - alert: EtcdDefragRunning
-          expr: max by (cluster, member) (etcd_monitor_member_defrag_inflight) == 1
-          labels: {severity: none, origin: exporter, kind: defrag_running, type: disk_usage}
-          annotations:
-            summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is being defragmented.'
-            description: >-
-              {{ $labels.member }} in {{ $labels.cluster }} will not respond until its defragmentation has finished.
-            runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDefragRunning.md
-            dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
     - name: etcd-monitor-raft
       rules:
         # The minimum within the window: a spike does not count, and a missed scrape
         # does not restart `for`.
         - alert: EtcdProposalsPending
-          expr: >-
-            max by (cluster, member) (min_over_time(etcd_monitor_member_proposals_pending[3m]))
-            > on (cluster) group_left () etcd_monitor:threshold{name="max_pending_proposals"}
+          expr: |-
+            max by (cluster, member) (min_over_time(etcd_monitor_member_proposals_pending[3m])) > on (cluster) group_left () etcd_monitor:threshold{name="max_pending_proposals"}
           for: 2m
           labels: {severity: warning, origin: exporter, kind: proposals_pending, type: proposal_queue}
           annotations:
             summary: 'Writes are queuing up on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }}.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='proposals_pending',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='proposals_pending',member=%q}[2m]))"
-              $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              At least {{ $value | printf "%.0f" }} writes are persistently pending on {{ $labels.member }} in {{ $labels.cluster }}.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='proposals_pending',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='proposals_pending',member=%q}[2m]))" $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}} At least {{ $value | printf "%.0f" }} writes are persistently pending on {{ $labels.member }} in {{ $labels.cluster }}.
             resolved: 'Writes were queuing up on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }}.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsPending.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # Whether proposals failed in the last two minutes, 1 or 0.
         - record: etcd_monitor:proposals_failing:ongoing
           expr: max by (cluster, member) (rate(etcd_monitor_member_proposals_failed_total[2m])) > bool 0
-
         # Proposals that fail for lack of a quorum are covered by EtcdQuorumLost. This
         # stays silent for as long as they are still within the window.
         # Each election causes a burst of failures. In a rolling restart, these bursts could
@@ -2338,21 +1978,17 @@ spec:
           labels: {severity: warning, origin: exporter, kind: proposals_failing, type: proposal_queue}
           annotations:
             summary: 'Writes through {{ $labels.member }} in etcd cluster {{ $labels.cluster }} are failing.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='proposals_failing',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='proposals_failing',member=%q}[2m]))"
-              $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              {{ $value | printf "%.0f" }} proposals through {{ $labels.member }} in {{ $labels.cluster }} failed within five
-              minutes.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='proposals_failing',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='proposals_failing',member=%q}[2m]))" $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}} {{ $value | printf "%.0f" }} proposals through {{ $labels.member }} in {{ $labels.cluster }} failed within five minutes.
             resolved: 'Writes through member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were failing.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsFailing.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # Both values come from one response of one process, so they are consistent.
         # At a backlog of 5000, etcd itself rejects proposals.
         - alert: EtcdApplyLag
-          expr: >-
+          expr: |-
             max by (cluster, member) (
               last_over_time(etcd_monitor_member_proposals_committed[3m]) - last_over_time(etcd_monitor_member_proposals_applied[3m])
             ) > 1000
@@ -2361,17 +1997,13 @@ spec:
           labels: {severity: warning, origin: exporter, kind: apply_lag, type: proposal_queue}
           annotations:
             summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} cannot apply writes fast enough.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='apply_lag',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='apply_lag',member=%q}[2m]))"
-              $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              {{ $labels.member }} in {{ $labels.cluster }} has a backlog of {{ $value | printf "%.0f" }} committed entries
-              that it has not applied. At 5000, etcd will reject further proposals.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='apply_lag',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='apply_lag',member=%q}[2m]))" $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}} {{ $labels.member }} in {{ $labels.cluster }} has a backlog of {{ $value | printf "%.0f" }} committed entries that it has not applied. At 5000, etcd will reject further proposals.
             resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} did not apply writes fast enough.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdApplyLag.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # etcd counts a request as slow if it takes more than 100 ms, including the time that a read
         # waits for the leader. A read may wait for the one before it too, so where hardly any is faster
         # than 50 ms, distance alone can make all of them count.
@@ -2395,17 +2027,13 @@ spec:
           labels: {severity: warning, origin: exporter, kind: slow_applies, type: high_latency}
           annotations:
             summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is slow to apply requests.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='slow_applies',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='slow_applies',member=%q}[2m]))"
-              $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              On {{ $labels.member }} in {{ $labels.cluster }}, {{ $value | printf "%.2f" }} requests per second are taking more than
-              100ms. etcd also counts those that only waited, for example for the leader or the disk. The member's log shows them.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='slow_applies',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='slow_applies',member=%q}[2m]))" $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}} On {{ $labels.member }} in {{ $labels.cluster }}, {{ $value | printf "%.2f" }} requests per second are taking more than 100ms. etcd also counts those that only waited, for example for the leader or the disk. The member's log shows them.
             resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was slow to apply requests.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowApplies.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
     # Requests of real clients: unary calls of etcd's own services. Streams are left
     # out, because any stream that a client closes early may end with an error
     # code. Client errors (NotFound, FailedPrecondition, InvalidArgument) are not
@@ -2414,7 +2042,7 @@ spec:
     - name: etcd-monitor-requests
       rules:
         - record: etcd_monitor:grpc_requests:rate5m
-          expr: >-
+          expr: |-
             sum by (cluster) (max by (cluster, member, service, method, code) (
               rate(etcd_monitor_member_grpc_requests_total{
                 service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream"
@@ -2424,7 +2052,7 @@ spec:
               }[5m]), "was", "", "service"), "service", "$1", "exported_service", "(.+)")
             ))
         - record: etcd_monitor:grpc_errors:rate5m
-          expr: >-
+          expr: |-
             sum by (cluster) (max by (cluster, member, service, method, code) (
               rate(etcd_monitor_member_grpc_requests_total{
                 service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream",
@@ -2434,8 +2062,7 @@ spec:
                 exported_service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream",
                 code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"
               }[5m]), "was", "", "service"), "service", "$1", "exported_service", "(.+)")
-            ))
-            or on (cluster) etcd_monitor:grpc_requests:rate5m * 0
+            )) or on (cluster) etcd_monitor:grpc_requests:rate5m * 0
         - record: etcd_monitor:grpc_errors:ratio5m
           expr: etcd_monitor:grpc_errors:rate5m / etcd_monitor:grpc_requests:rate5m
         - record: etcd_monitor:grpc_errors:ratio30m
@@ -2448,47 +2075,37 @@ spec:
           expr: sum_over_time(etcd_monitor:grpc_errors:rate5m[6h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[6h])
         - record: etcd_monitor:grpc_errors:ratio1d
           expr: sum_over_time(etcd_monitor:grpc_errors:rate5m[1d]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[1d])
-
         # The objective and the windows are those of EtcdLatencySLOBurn.
         - record: etcd_monitor:grpc_errors:fast_burn
-          expr: >-
-            etcd_monitor:grpc_errors:ratio1h > 14.4 * 0.001
-            and on (cluster) etcd_monitor:grpc_errors:ratio5m > 14.4 * 0.001
-
+          expr: |-
+            etcd_monitor:grpc_errors:ratio1h > 14.4 * 0.001 and on (cluster) etcd_monitor:grpc_errors:ratio5m > 14.4 * 0.001
         # Clusters with a member whose requests were counted in the last hour, and are not now, although it
         # is not down. They may be the ones that fail.
         - record: etcd_monitor:requests_unseen
-          expr: >-
+          expr: |-
             group by (cluster) (
               last_over_time(etcd_monitor_member_grpc_requests_total{code="OK"}[1h])
               and on (cluster, member) (etcd_monitor_member_up or etcd_monitor_member_digest_error)
               unless on (cluster, member) etcd_monitor_member_grpc_requests_total
               unless on (cluster, member) max by (cluster, member) (etcd_monitor_member_up) == 0
             )
-
         # Whether requests failed at half that rate or more in the last two minutes, 1 or 0. A member that
         # has been restarted has no series for errors.
         - record: etcd_monitor:grpc_errors:ongoing
-          expr: >-
+          expr: |-
             sum by (cluster) (max by (cluster, member, method, code) (
               rate(etcd_monitor_member_grpc_requests_total{method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream", code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"}[2m])
               or 0 * rate(etcd_monitor_member_grpc_requests_total{code="OK"}[2m])
-            )) > bool on (cluster) 7.2 * 0.001 * etcd_monitor:grpc_requests:rate5m
-            unless on (cluster) etcd_monitor:requests_unseen
-
+            )) > bool on (cluster) 7.2 * 0.001 * etcd_monitor:grpc_requests:rate5m unless on (cluster) etcd_monitor:requests_unseen
         # There are enough requests and enough history, and no outage page already reports that requests
         # are failing. With hardly any traffic, the ratio is noise. A single episode that ends before the
         # page fires is ignored.
         - record: etcd_monitor:requests_conclusive
-          expr: >-
-            etcd_monitor:grpc_requests:rate5m > 1
-            and on (cluster) last_over_time(etcd_monitor:grpc_requests:rate5m[10m] offset 30m)
-            unless on (cluster) ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"}
-            unless on (cluster) (
+          expr: |-
+            etcd_monitor:grpc_requests:rate5m > 1 and on (cluster) last_over_time(etcd_monitor:grpc_requests:rate5m[10m] offset 30m) unless on (cluster) ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"} unless on (cluster) (
               etcd_monitor:grpc_errors:ongoing == 0 and resets(etcd_monitor:grpc_errors:ongoing[1h]) == 1
               and on (cluster) ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="pending",severity="critical"} offset 2m
             )
-
         # Tested in rules/tests/exporter_requests.yml.
         - alert: EtcdGRPCErrorBudgetBurn
           expr: |-
@@ -2509,53 +2126,37 @@ spec:
           labels: {severity: critical, origin: exporter, kind: grpc_error_budget_burn, type: errors}
           annotations:
             summary: 'Requests to etcd cluster {{ $labels.cluster }} are failing.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'}[2m]))"
-              $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              {{ if $value }}In the last hour, {{ $value | printf "%.3g" | humanizePercentage }} of the requests to
-              {{ $labels.cluster }} failed. The objective allows 0.1%{{ else }}{{ $labels.cluster }} cannot be measured right now.
-              The alert keeps firing until recovery is confirmed{{ end }}.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'}[2m]))" $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}} {{ if $value }}In the last hour, {{ $value | printf "%.3g" | humanizePercentage }} of the requests to {{ $labels.cluster }} failed. The objective allows 0.1%{{ else }}{{ $labels.cluster }} cannot be measured right now. The alert keeps firing until recovery is confirmed{{ end }}.
             resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} were failing.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # The configured limit, independent of the objective.
         - alert: EtcdGRPCErrorBudgetBurn
-          expr: >-
-            etcd_monitor:grpc_errors:ratio5m > on (cluster) etcd_monitor:threshold{name="max_error_ratio"}
-            and on (cluster) etcd_monitor:grpc_requests:rate5m > 1
+          expr: |-
+            etcd_monitor:grpc_errors:ratio5m > on (cluster) etcd_monitor:threshold{name="max_error_ratio"} and on (cluster) etcd_monitor:grpc_requests:rate5m > 1
           for: 5m
           labels: {severity: warning, origin: exporter, kind: grpc_error_budget_burn, type: errors}
           annotations:
             summary: 'Too many requests to etcd cluster {{ $labels.cluster }} are failing.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'}[2m]))"
-              $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              In the last five minutes, {{ $value | printf "%.3g" | humanizePercentage }} of the requests to
-              {{ $labels.cluster }} failed{{ range printf "etcd_monitor:threshold{cluster=%q,name=\"max_error_ratio\"}"
-              $labels.cluster | query }}; the limit is {{ .Value | humanizePercentage }}{{ end }}.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'}[2m]))" $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}} In the last five minutes, {{ $value | printf "%.3g" | humanizePercentage }} of the requests to {{ $labels.cluster }} failed{{ range printf "etcd_monitor:threshold{cluster=%q,name=\"max_error_ratio\"}" $labels.cluster | query }}; the limit is {{ .Value | humanizePercentage }}{{ end }}.
             resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} were failing.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # 5 % of the error budget in six hours, or 10 % in a day.
         - record: etcd_monitor:grpc_errors:slow_burn
-          expr: >-
-            (etcd_monitor:grpc_errors:ratio6h > 6 * 0.001 and on (cluster) etcd_monitor:grpc_errors:ratio30m > 6 * 0.001)
-            or (etcd_monitor:grpc_errors:ratio1d > 3 * 0.001 and on (cluster) etcd_monitor:grpc_errors:ratio2h > 3 * 0.001)
-
+          expr: |-
+            (etcd_monitor:grpc_errors:ratio6h > 6 * 0.001 and on (cluster) etcd_monitor:grpc_errors:ratio30m > 6 * 0.001) or (etcd_monitor:grpc_errors:ratio1d > 3 * 0.001 and on (cluster) etcd_monitor:grpc_errors:ratio2h > 3 * 0.001)
         # An outage that had its own alert stays in the long windows after its repair. It
         # counts only if the failures go on.
         - alert: EtcdGRPCErrorsSlowBurn
-          expr: >-
-            etcd_monitor:grpc_errors:slow_burn
-            and on (cluster) etcd_monitor:grpc_requests:rate5m > 1
-            and on (cluster) last_over_time(etcd_monitor:grpc_requests:rate5m[10m] offset 3h)
-            unless on (cluster) (
+          expr: |-
+            etcd_monitor:grpc_errors:slow_burn and on (cluster) etcd_monitor:grpc_requests:rate5m > 1 and on (cluster) last_over_time(etcd_monitor:grpc_requests:rate5m[10m] offset 3h) unless on (cluster) (
               etcd_monitor:grpc_errors:ratio5m <= 3 * 0.001
               and on (cluster) last_over_time(ALERTS{origin="exporter",kind=~"quorum_lost|cluster_unreachable|alarm_active|network_partition|grpc_error_budget_burn",severity!="none",alertstate="firing"}[125m])
             )
@@ -2563,46 +2164,38 @@ spec:
           labels: {severity: warning, origin: exporter, kind: grpc_errors_slow_burn, type: errors}
           annotations:
             summary: 'Failed requests to etcd cluster {{ $labels.cluster }} are using up the error budget.'
-            description: >-
-              In recent hours, {{ $value | printf "%.3g" | humanizePercentage }} of the requests to {{ $labels.cluster }}
-              failed. The objective allows 0.1%.
+            description: |-
+              In recent hours, {{ $value | printf "%.3g" | humanizePercentage }} of the requests to {{ $labels.cluster }} failed. The objective allows 0.1%.
             resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} failed over several hours.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorsSlowBurn.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
     # Slow writes of real clients, which etcd measures since 3.7, or with --metrics=extensive. They are
     # counted, because a client that waits for each slow write sends too few for a percentile.
     - name: etcd-monitor-writes
       rules:
         - record: etcd_monitor:writes:rate5m
-          expr: >-
+          expr: |-
             max by (cluster, member, op) (rate(etcd_monitor_member_request_duration_seconds_bucket{op!="read", le="+Inf"}[5m]))
-
         # The bound is 1.024 in etcd's own histogram and 1 in gRPC's, which Prometheus 3 writes as 1.0.
         - record: etcd_monitor:writes_slow:rate5m
-          expr: >-
-            etcd_monitor:writes:rate5m - on (cluster, member, op)
-            max by (cluster, member, op) (rate(etcd_monitor_member_request_duration_seconds_bucket{op!="read", le=~"1|1[.]0|1[.]024"}[5m]))
-
+          expr: |-
+            etcd_monitor:writes:rate5m - on (cluster, member, op) max by (cluster, member, op) (rate(etcd_monitor_member_request_duration_seconds_bucket{op!="read", le=~"1|1[.]0|1[.]024"}[5m]))
         - record: etcd_monitor:writes_slow:ratio5m
-          expr: >-
-            etcd_monitor:writes_slow:rate5m / on (cluster, member, op) etcd_monitor:writes:rate5m
-            or max by (cluster, member, op) (
+          expr: |-
+            etcd_monitor:writes_slow:rate5m / on (cluster, member, op) etcd_monitor:writes:rate5m or max by (cluster, member, op) (
               1 - histogram_fraction(0, 1.024, rate(etcd_monitor_member_request_duration_seconds{op!="read"}[5m]))
             )
-
         # Each member is judged separately, because a client sticks to one member, but a cluster gets
         # one alert. In a nearly idle cluster, one or two slow writes in five minutes are not enough.
         # With native histograms, the number of proposals replaces the number of writes.
         - alert: EtcdWritesSlow
-          expr: >-
+          expr: |-
             max by (cluster) (
               etcd_monitor:writes_slow:ratio5m > 0.1
               unless on (cluster, member) max_over_time(etcd_monitor_member_defrag_inflight[6m]) == 1
-            )
-            unless on (cluster) (
+            ) unless on (cluster) (
               sum by (cluster) (etcd_monitor:writes_slow:rate5m)
               or on (cluster) max by (cluster) (rate(etcd_monitor_member_proposals_committed[5m]))
             ) < 3 / 300
@@ -2611,25 +2204,20 @@ spec:
           labels: {severity: warning, origin: exporter, kind: writes_slow, type: high_latency}
           annotations:
             summary: 'Writes to etcd cluster {{ $labels.cluster }} are slow.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='writes_slow'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='writes_slow'}[2m]))"
-              $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              On the slowest member of {{ $labels.cluster }}, {{ $value | printf "%.3g" | humanizePercentage }} of recent writes or
-              transactions took more than a second.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='writes_slow'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='writes_slow'}[2m]))" $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}} On the slowest member of {{ $labels.cluster }}, {{ $value | printf "%.3g" | humanizePercentage }} of recent writes or transactions took more than a second.
             resolved: 'Writes to etcd cluster {{ $labels.cluster }} were slow.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWritesSlow.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
     # Resources that a member uses, and clients that use up too many.
     - name: etcd-monitor-resources
       rules:
         - record: etcd_monitor:watchers
           expr: max by (cluster, member) (last_over_time(etcd_monitor_member_watchers[3m]))
-
         - alert: EtcdFileDescriptorsNearLimit
-          expr: >-
+          expr: |-
             max by (cluster, member) (
               last_over_time(etcd_monitor_member_open_fds[3m]) / last_over_time(etcd_monitor_member_max_fds[3m])
             ) > 0.8
@@ -2637,36 +2225,31 @@ spec:
           labels: {severity: warning, origin: exporter, kind: file_descriptors_near_limit, type: resource}
           annotations:
             summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is running out of file descriptors.'
-            description: >-
-              {{ $labels.member }} in {{ $labels.cluster }} is using {{ $value | printf "%.3g" | humanizePercentage }} of its
-              file descriptors. At 100%, it will reject connections and be unable to open its write-ahead log.
+            description: |-
+              {{ $labels.member }} in {{ $labels.cluster }} is using {{ $value | printf "%.3g" | humanizePercentage }} of its file descriptors. At 100%, it will reject connections and be unable to open its write-ahead log.
             resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was running out of file descriptors.'
             command: etcd-monitor render runbook EtcdFileDescriptorsNearLimit
             run_on: the exporter's host
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFileDescriptorsNearLimit.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # Silent unless --threshold.memory-bytes is set.
         - alert: EtcdMemoryHigh
-          expr: >-
-            max by (cluster, member) (last_over_time(etcd_monitor_member_resident_memory_bytes[3m]))
-            > on (cluster) group_left () etcd_monitor:threshold{name="memory_bytes"}
+          expr: |-
+            max by (cluster, member) (last_over_time(etcd_monitor_member_resident_memory_bytes[3m])) > on (cluster) group_left () etcd_monitor:threshold{name="memory_bytes"}
           for: 10m
           labels: {severity: warning, origin: exporter, kind: memory_high, type: resource}
           annotations:
             summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is using too much memory.'
-            description: >-
-              {{ $labels.member }} in {{ $labels.cluster }} is using {{ $value | humanize1024 }}B of memory, above the
-              configured limit. This includes the database, which is memory-mapped.
+            description: |-
+              {{ $labels.member }} in {{ $labels.cluster }} is using {{ $value | humanize1024 }}B of memory, above the configured limit. This includes the database, which is memory-mapped.
             resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was using too much memory.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemoryHigh.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # Silent for builds of etcd that do not report how many CPUs they may use.
         - alert: EtcdCPUHigh
-          expr: >-
+          expr: |-
             max by (cluster, member) (
               rate(etcd_monitor_member_cpu_seconds_total[5m]) / last_over_time(etcd_monitor_member_gomaxprocs[3m])
             ) > 0.9
@@ -2674,139 +2257,107 @@ spec:
           labels: {severity: warning, origin: exporter, kind: cpu_high, type: resource}
           annotations:
             summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is short of CPU.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cpu_high',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cpu_high',member=%q}[2m]))"
-              $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              {{ $labels.member }} in {{ $labels.cluster }} is using {{ $value | printf "%.3g" | humanizePercentage }} of the CPUs
-              available to it. Heartbeats may be late, and the cluster may lose its leader.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cpu_high',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cpu_high',member=%q}[2m]))" $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}} {{ $labels.member }} in {{ $labels.cluster }} is using {{ $value | printf "%.3g" | humanizePercentage }} of the CPUs available to it. Heartbeats may be late, and the cluster may lose its leader.
             resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was short of CPU.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCPUHigh.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         - alert: EtcdSlowWatchers
           expr: max by (cluster, member) (min_over_time(etcd_monitor_member_slow_watchers[10m])) > 0
           for: 5m
           labels: {severity: warning, origin: exporter, kind: slow_watchers, type: resource}
           annotations:
             summary: 'Watchers on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} cannot keep up.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='slow_watchers',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='slow_watchers',member=%q}[2m]))"
-              $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-              At least {{ $value | printf "%.0f" }} watchers on {{ $labels.member }} in {{ $labels.cluster }} are persistently
-              behind. Their clients are acting on stale data, and the member is holding the pending events in memory.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='slow_watchers',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='slow_watchers',member=%q}[2m]))" $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}} At least {{ $value | printf "%.0f" }} watchers on {{ $labels.member }} in {{ $labels.cluster }} are persistently behind. Their clients are acting on stale data, and the member is holding the pending events in memory.
             resolved: 'Watchers on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were not keeping up.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowWatchers.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # There must be many watchers, and twice as many as a day ago: a cluster that is
         # simply large does not have a leak.
         # After a rolling restart, the same watchers are on fewer members, so their total must
         # have grown too.
         - alert: EtcdWatcherExplosion
-          expr: >-
-            etcd_monitor:watchers > on (cluster) group_left () etcd_monitor:threshold{name="watchers"}
-            and on (cluster, member)
-            etcd_monitor:watchers > on (cluster, member) 2 * last_over_time(etcd_monitor:watchers[10m] offset 1d)
-            unless on (cluster)
-            sum by (cluster) (etcd_monitor:watchers) < 1.1 * sum by (cluster) (last_over_time(etcd_monitor:watchers[10m] offset 1d))
+          expr: |-
+            etcd_monitor:watchers > on (cluster) group_left () etcd_monitor:threshold{name="watchers"} and on (cluster, member) etcd_monitor:watchers > on (cluster, member) 2 * last_over_time(etcd_monitor:watchers[10m] offset 1d) unless on (cluster) sum by (cluster) (etcd_monitor:watchers) < 1.1 * sum by (cluster) (last_over_time(etcd_monitor:watchers[10m] offset 1d))
           for: 15m
           labels: {severity: warning, origin: exporter, kind: watcher_explosion, type: resource}
           annotations:
             summary: 'The number of watchers on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} has doubled within a day.'
-            description: >-
-              {{ $labels.member }} in {{ $labels.cluster }} has {{ $value | printf "%.0f" }} watchers, more than twice as many
-              as a day ago. Either a client is leaking watchers, or there are many new clients.
+            description: |-
+              {{ $labels.member }} in {{ $labels.cluster }} has {{ $value | printf "%.0f" }} watchers, more than twice as many as a day ago. Either a client is leaking watchers, or there are many new clients.
             resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} had many more watchers than a day before.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWatcherExplosion.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # A slow leak is looked for in the total, because watchers move between members.
         - record: etcd_monitor:cluster_watchers
           expr: sum by (cluster) (etcd_monitor:watchers)
-
         # The mean of a whole day has no daily rhythm, and little noise.
         - record: etcd_monitor:cluster_watchers:avg1d
           expr: avg_over_time(etcd_monitor:cluster_watchers[1d])
-
         - record: etcd_monitor:cluster_watchers:delta1d
           expr: etcd_monitor:cluster_watchers:avg1d - last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 1d)
-
         - record: etcd_monitor:cluster_watchers:delta3d
           expr: etcd_monitor:cluster_watchers:avg1d - last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 3d)
-
         # A rollout raises the mean on two days at most, so each of the last three days must have added
         # a sixth of their total growth. The comparison with last week rules out a weekly rhythm.
         - record: etcd_monitor:watchers_growing
-          expr: >-
-            etcd_monitor:cluster_watchers:delta3d > 0.015 * etcd_monitor:cluster_watchers:avg1d
-            and etcd_monitor:cluster_watchers:delta1d > etcd_monitor:cluster_watchers:delta3d / 6
-            and last_over_time(etcd_monitor:cluster_watchers:delta1d[1h] offset 1d) > etcd_monitor:cluster_watchers:delta3d / 6
-            and last_over_time(etcd_monitor:cluster_watchers:delta1d[1h] offset 2d) > etcd_monitor:cluster_watchers:delta3d / 6
-            and etcd_monitor:cluster_watchers:avg1d > 1.05 * (
+          expr: |-
+            etcd_monitor:cluster_watchers:delta3d > 0.015 * etcd_monitor:cluster_watchers:avg1d and etcd_monitor:cluster_watchers:delta1d > etcd_monitor:cluster_watchers:delta3d / 6 and last_over_time(etcd_monitor:cluster_watchers:delta1d[1h] offset 1d) > etcd_monitor:cluster_watchers:delta3d / 6 and last_over_time(etcd_monitor:cluster_watchers:delta1d[1h] offset 2d) > etcd_monitor:cluster_watchers:delta3d / 6 and etcd_monitor:cluster_watchers:avg1d > 1.05 * (
               last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 7d)
               or last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 3d)
             )
-
         # The mean shows that the growth has stopped, but the current number shows a repair much sooner.
         - record: etcd_monitor:watchers_settled
-          expr: >-
-            etcd_monitor:cluster_watchers:avg1d < 1.003 * last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 2d)
-            or etcd_monitor:cluster_watchers < min_over_time(etcd_monitor:cluster_watchers[1h] offset 2d)
-
+          expr: |-
+            etcd_monitor:cluster_watchers:avg1d < 1.003 * last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 2d) or etcd_monitor:cluster_watchers < min_over_time(etcd_monitor:cluster_watchers[1h] offset 2d)
         # A slow leak stays near the limits for days, so the alert holds itself until the number
         # has settled. keep_firing_for bridges the restart of a member.
         - alert: EtcdWatcherLeak
-          expr: >-
-            max by (cluster) (etcd_monitor:cluster_watchers)
-            and on (cluster) (
+          expr: |-
+            max by (cluster) (etcd_monitor:cluster_watchers) and on (cluster) (
               etcd_monitor:watchers > on (cluster) group_left () etcd_monitor:threshold{name="watchers"}
               and on (cluster) etcd_monitor:watchers_growing
               or on (cluster) last_over_time(ALERTS{alertname="EtcdWatcherLeak",alertstate="firing"}[15m])
-            )
-            unless on (cluster) etcd_monitor:watchers_settled
+            ) unless on (cluster) etcd_monitor:watchers_settled
           for: 30m
           keep_firing_for: 1h
           labels: {severity: warning, origin: exporter, kind: watcher_explosion, type: resource}
           annotations:
             summary: 'The number of watchers in etcd cluster {{ $labels.cluster }} has been growing for days.'
-            description: >-
-              {{ $labels.cluster }} reached {{ $value | printf "%.0f" }} watchers after days of steady growth. Either a client is
-              leaking watchers, or new clients keep arriving. Each watcher uses memory.
+            description: |-
+              {{ $labels.cluster }} reached {{ $value | printf "%.0f" }} watchers after days of steady growth. Either a client is leaking watchers, or new clients keep arriving. Each watcher uses memory.
             resolved: 'The number of watchers in etcd cluster {{ $labels.cluster }} was growing steadily.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWatcherExplosion.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # Leases granted minus leases revoked since the member started; an expired
         # lease counts as revoked. Leases from before the start are missing, so the
         # member that has been up longest is the most accurate.
         - alert: EtcdLeaseExplosion
-          expr: >-
+          expr: |-
             max by (cluster) (
               last_over_time(etcd_monitor_member_leases_granted_total[3m])
               - last_over_time(etcd_monitor_member_leases_revoked_total[3m])
-            )
-            > on (cluster) etcd_monitor:threshold{name="leases"}
+            ) > on (cluster) etcd_monitor:threshold{name="leases"}
           for: 15m
           labels: {severity: warning, origin: exporter, kind: lease_explosion, type: resource}
           annotations:
             summary: 'etcd cluster {{ $labels.cluster }} has too many leases.'
-            description: >-
-              {{ $labels.cluster }} has at least {{ $value | printf "%.0f" }} leases. The leader has to renew and checkpoint
-              every one of them, and a new leader has to take them all over.
+            description: |-
+              {{ $labels.cluster }} has at least {{ $value | printf "%.0f" }} leases. The leader has to renew and checkpoint every one of them, and a new leader has to take them all over.
             resolved: 'Leases were piling up in etcd cluster {{ $labels.cluster }}.'
             command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' lease list | head -1
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaseExplosion.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
     # Results of `etcd-monitor benchmark`, from a Pushgateway that is scraped with
     # honor_labels. Their label `type` names the benchmark. It is renamed to
     # `benchmark` here, because `type` is the category of an alert. Each job is judged
@@ -2816,24 +2367,22 @@ spec:
         # A result expires after twice the expected interval between runs, or after a
         # day if no interval is known.
         - record: etcd_monitor:benchmark_job_age_limit_seconds
-          expr: >-
+          expr: |-
             2 * (max by (cluster, benchmark, job) (
               label_replace(etcd_monitor_benchmark_expected_interval_seconds, "benchmark", "$1", "type", "(.*)")
             ) > 0)
         - record: etcd_monitor:benchmark_job_age_seconds
-          expr: >-
+          expr: |-
             time() - max by (cluster, benchmark, job) (
               label_replace(etcd_monitor_benchmark_last_run_timestamp_seconds, "benchmark", "$1", "type", "(.*)")
             )
-
         # A failed run does not resolve this alert, because it leaves the missed objective in
         # the Pushgateway and renews its timestamp.
         - record: etcd_monitor:benchmark_job_slo_missed
-          expr: >-
+          expr: |-
             max by (cluster, benchmark, job, slo) (
               label_replace(etcd_monitor_benchmark_slo_met, "benchmark", "$1", "type", "(.*)")
-            ) == 0
-            and on (cluster, benchmark, job) (
+            ) == 0 and on (cluster, benchmark, job) (
               etcd_monitor:benchmark_job_age_seconds
               < on (cluster, benchmark, job) (etcd_monitor:benchmark_job_age_limit_seconds or etcd_monitor:benchmark_job_age_seconds * 0 + 86400)
             )
@@ -2842,23 +2391,17 @@ spec:
           labels: {severity: warning, origin: exporter, kind: benchmark_slo_violated, type: benchmark}
           annotations:
             summary: 'A {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} missed its {{ $labels.slo }} objective.'
-            description: >-
-              When last measured, a {{ $labels.benchmark }} benchmark against {{ $labels.cluster }} missed the {{ $labels.slo }}
-              objective{{ range printf "max by (job) (etcd_monitor_benchmark_slo_target{cluster=%q,type=%q,slo=%q} and on (job, slo) etcd_monitor:benchmark_job_slo_missed{cluster=%q,benchmark=%q})"
-              $labels.cluster $labels.benchmark $labels.slo $labels.cluster $labels.benchmark | query }}; the target of job {{ .Labels.job }} is
-              {{ if match "latency" $labels.slo }}{{ .Value | humanizeDuration }}
-              {{- else if eq $labels.slo "error_rate" }}{{ .Value | humanizePercentage }}
-              {{- else }}{{ .Value | printf "%.0f" }} operations per second{{ end }}{{ end }}.
+            description: |-
+              When last measured, a {{ $labels.benchmark }} benchmark against {{ $labels.cluster }} missed the {{ $labels.slo }} objective{{ range printf "max by (job) (etcd_monitor_benchmark_slo_target{cluster=%q,type=%q,slo=%q} and on (job, slo) etcd_monitor:benchmark_job_slo_missed{cluster=%q,benchmark=%q})" $labels.cluster $labels.benchmark $labels.slo $labels.cluster $labels.benchmark | query }}; the target of job {{ .Labels.job }} is {{ if match "latency" $labels.slo }}{{ .Value | humanizeDuration }} {{- else if eq $labels.slo "error_rate" }}{{ .Value | humanizePercentage }} {{- else }}{{ .Value | printf "%.0f" }} operations per second{{ end }}{{ end }}.
             resolved: 'A {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} missed its {{ $labels.slo }} objective.'
             command: etcd-monitor render runbook EtcdBenchmarkSLOViolated
             run_on: the exporter's host
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkSLOViolated.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # Only for benchmarks that run at a known interval. A single failure, which comes one interval
         # after the last success, is tolerated. If no success is known, the first failure counts.
         - alert: EtcdBenchmarkFailing
-          expr: >-
+          expr: |-
             max by (cluster, benchmark) (label_replace(
               (max by (cluster, type, job) (etcd_monitor_benchmark_last_run_success) == 0)
               unless on (cluster, type, job) (
@@ -2872,20 +2415,17 @@ spec:
           labels: {severity: warning, origin: exporter, kind: benchmark_failing, type: benchmark}
           annotations:
             summary: 'A {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} is failing.'
-            description: >-
-              A job that runs the {{ $labels.benchmark }} benchmark against {{ $labels.cluster }} has no record of a recent success.
-              {{ range printf "max by (job) (etcd_monitor_benchmark_last_run_success{cluster=%q,type=%q}) == 0"
-              $labels.cluster $labels.benchmark | query }}The last run of {{ .Labels.job }} failed. {{ end }}See its log for the reason.
+            description: |-
+              A job that runs the {{ $labels.benchmark }} benchmark against {{ $labels.cluster }} has no record of a recent success. {{ range printf "max by (job) (etcd_monitor_benchmark_last_run_success{cluster=%q,type=%q}) == 0" $labels.cluster $labels.benchmark | query }}The last run of {{ .Labels.job }} failed. {{ end }}See its log for the reason.
             resolved: 'A {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} was failing.'
             command: curl -sS http://localhost:9091/metrics | grep benchmark_last_
             run_on: the Pushgateway host
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkFailing.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # Only for benchmarks that run at a known interval. This compares two clocks, which
         # matters only for runs minutes apart.
         - alert: EtcdBenchmarkStale
-          expr: >-
+          expr: |-
             max by (cluster, benchmark) (
               etcd_monitor:benchmark_job_age_seconds > on (cluster, benchmark, job) etcd_monitor:benchmark_job_age_limit_seconds
             )
@@ -2893,21 +2433,17 @@ spec:
           labels: {severity: warning, origin: exporter, kind: benchmark_stale, type: benchmark}
           annotations:
             summary: 'A {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} has stopped running.'
-            description: >-
-              A job that runs the {{ $labels.benchmark }} benchmark against {{ $labels.cluster }} last ran
-              {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }} ago, more than twice its interval
-              {{- range printf "etcd_monitor:benchmark_job_age_seconds{cluster=%q,benchmark=%q} > on (cluster, benchmark, job) etcd_monitor:benchmark_job_age_limit_seconds"
-              $labels.cluster $labels.benchmark | query }}. {{ .Labels.job }} is overdue{{ end }}.
+            description: |-
+              A job that runs the {{ $labels.benchmark }} benchmark against {{ $labels.cluster }} last ran {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }} ago, more than twice its interval {{- range printf "etcd_monitor:benchmark_job_age_seconds{cluster=%q,benchmark=%q} > on (cluster, benchmark, job) etcd_monitor:benchmark_job_age_limit_seconds" $labels.cluster $labels.benchmark | query }}. {{ .Labels.job }} is overdue{{ end }}.
             resolved: 'A {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }} was overdue.'
             command: kubectl get cronjobs,jobs -A | grep benchmark
             run_on: a machine with kubectl access to the benchmark of {{ $labels.cluster }}
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkStale.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # From the Pushgateway's own metrics: it records when it last rejected a push. A job with
         # another name is recognised by the results that it has pushed before.
         - alert: EtcdBenchmarkPushFailing
-          expr: >-
+          expr: |-
             max by (cluster, benchmark) (
               label_replace(
                 (
@@ -2921,15 +2457,13 @@ spec:
           labels: {severity: warning, origin: exporter, kind: benchmark_push_failing, type: benchmark}
           annotations:
             summary: 'The Pushgateway is rejecting results from the {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }}.'
-            description: >-
-              The Pushgateway rejected the latest results from the {{ $labels.benchmark }} benchmark of
-              {{ $labels.cluster }} at {{ $value | humanizeTimestamp }}. It is still exposing older results.
+            description: |-
+              The Pushgateway rejected the latest results from the {{ $labels.benchmark }} benchmark of {{ $labels.cluster }} at {{ $value | humanizeTimestamp }}. It is still exposing older results.
             resolved: 'The Pushgateway rejected results from the {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.cluster }}.'
             command: curl -sS http://localhost:9091/metrics | grep -E '^push_(failure_)?time_seconds'
             run_on: the Pushgateway host
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkPushFailing.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
     # Whether monitoring itself works.
     - name: etcd-monitor-itself
       rules:
@@ -2950,7 +2484,6 @@ spec:
                 )
               )
             )
-
         # The clusters of exporters that are not responding. Exporters in two sites may have the same
         # job and instance, so a failed scrape alone does not show which of them is down.
         - record: etcd_monitor:exporter_lost
@@ -2964,7 +2497,6 @@ spec:
               # No exporter is left, as when service discovery has dropped them all.
               or (last_over_time(etcd_monitor_cluster_up[1d]) and on () absent(etcd_monitor_build_info))
             )
-
         # Clusters that are not monitored because their exporters are down or gone. If other exporters
         # are left, the one that is gone counts for an hour, even if it has a successor. Pages about
         # differing or lost data are held for that long.
@@ -2980,7 +2512,6 @@ spec:
               )
             )
             unless on (cluster) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
-
         # Exporters that have a successor: a new exporter of the same job has taken over one of their
         # clusters, under any name. That is what a configuration change looks like in Kubernetes.
         - record: etcd_monitor:exporter_superseded
@@ -3012,7 +2543,6 @@ spec:
               (etcd_monitor:exporter_superseded and last_over_time(etcd_monitor:exporter_lost[10m]))
               unless on (cluster, job, instance) etcd_monitor_cluster_up
             )
-
         # The last exporters of each cluster that is no longer monitored. The value is the time when
         # they were last a target. An exporter that is gone from service discovery may have died with
         # its cluster. Exporters in several sites may have the same job and instance.
@@ -3055,25 +2585,21 @@ spec:
               and on (cluster) etcd_monitor_cluster_up
               unless on (cluster, job, instance) (etcd_monitor:exporter_without_peer unless on (cluster, job, instance) etcd_monitor_cluster_up)
             )
-
         # Clusters whose quorum was confirmed in the last day, which proves that the login once
         # worked.
         - record: etcd_monitor:quorum_seen
           expr: group by (cluster) (max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1)
-
         # Clusters that a running exporter, or its successor, has just stopped monitoring. The native
         # rules use this to end their pages too. It lasts only a quarter of an hour, because the
         # cluster may still be running. A /probe target waits a minute, in case its exporter vanishes too.
         - record: etcd_monitor:cluster_removed
-          expr: >-
+          expr: |-
             group by (cluster) (
               (last_over_time(etcd_monitor:exporter_cluster[15m]) or last_over_time(etcd_monitor:exporter_missed[15m]))
               and on (job, instance) (
                 etcd_monitor_build_info or last_over_time(etcd_monitor:exporter_superseded[15m]) or etcd_monitor:probe_target < time() - 60
               )
-            )
-            unless on (cluster) (etcd_monitor:exporter_cluster or etcd_monitor:exporter_missed)
-
+            ) unless on (cluster) (etcd_monitor:exporter_cluster or etcd_monitor:exporter_missed)
         # Clusters for which no exporter confirms a quorum, so that their other faults cannot be measured.
         # One lost scrape does not count, because it would restart keep_firing_for. Nor does an exporter
         # that could never log in, as long as members respond: its pages would never end.
@@ -3094,7 +2620,6 @@ spec:
             )
             unless on (cluster) etcd_monitor_cluster_has_quorum == 1
             or group by (cluster) (etcd_monitor:namesake_unseen or etcd_monitor:namesake_has_quorum == 0)
-
         # Members that cannot be measured. If a whole cluster cannot, its members may have no series,
         # so their names come from their pages.
         - record: etcd_monitor:member_unseen
@@ -3111,35 +2636,15 @@ spec:
               )
               or (ALERTS{alertname="EtcdMemberDataDiffers"} and on (cluster) etcd_monitor:unobserved)
             )
-
         # Exporters whose clusters have kept labels (prometheus.keep_labels) that the target lacks, with
         # one series for each set of them. Alerts about an exporter take their labels from here, so that
         # they reach the same people as the alerts about its clusters.
         - record: etcd_monitor:exporter_audience
-          expr: >-
-            group by (job, instance) (last_over_time(etcd_monitor_cluster_up[3m]))
-            and on (job, instance) (
+          expr: |-
+            group by (job, instance) (last_over_time(etcd_monitor_cluster_up[3m])) and on (job, instance) (
               group by (job, instance) (last_over_time(etcd_monitor_cluster_up[3m]))
               unless group by (job, instance) (last_over_time(etcd_monitor_build_info[3m]))
             )
-
-        # One alert for each cluster of each exporter that does not respond. It fires with
-        # the first failed scrape, stays for a while after the last, and is never sent to
-        # anyone. It only mutes warnings about members that are scraped through the exporter,
-        # since those look down too.
-        - alert: EtcdMonitorDown
-          expr: >-
-            etcd_monitor:exporter_lost
-          keep_firing_for: 5m
-          labels: {severity: none, origin: exporter, kind: monitor_down, type: monitoring}
-          annotations:
-            summary: 'An etcd-monitor instance for etcd cluster {{ $labels.cluster }} is not responding.'
-            description: >-
-              Prometheus cannot scrape an etcd-monitor instance that monitors {{ $labels.cluster }}. Alerts about members that are
-              scraped through it are muted.
-            runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
-            dashboard_url: /d/etcd-monitor-cluster
-
         # Exporters that are down while others still monitor each of their clusters,
         # for example when one of three control-plane nodes is down. No fault can go
         # unnoticed, so nobody needs to be paged.
@@ -3150,7 +2655,6 @@ spec:
             unless on (job, instance) etcd_monitor:exporter_missed
             # A /probe target gives way to its exporter.
             unless on (job, instance) (etcd_monitor:probe_target and on (cluster) (etcd_monitor:exporter_lost unless etcd_monitor:probe_target))
-
         # One alert for each exporter, however many clusters it has and whatever its job is called.
         # keep_firing_for lasts until an exporter that is back has paged for the faults it finds. The
         # alert has no `cluster` label: in the queries of its annotations, the matcher on `cluster` only
@@ -3185,33 +2689,26 @@ spec:
           labels: {severity: critical, origin: exporter, kind: monitor_down, type: monitoring}
           annotations:
             summary: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} is down{{ with printf "etcd_monitor:exporter_missed{job=%q,instance=%q,cluster!=%q}" $labels.job $labels.instance $labels.cluster | query | sortByLabel "cluster" }}, so no exporter is monitoring etcd cluster {{ (first .).Labels.cluster }}{{ if gt (len .) 1 }} and others{{ end }}{{ end }}.'
-            description: >-
-              Prometheus cannot scrape etcd-monitor{{ with $labels.instance }} at {{ . }}{{ end }}. Clusters that only
-              this exporter monitors could fail without an
-              alert{{ with printf "etcd_monitor:exporter_missed{job=%q,instance=%q,cluster!=%q}" $labels.job $labels.instance $labels.cluster | query | sortByLabel "cluster" }}. Without an exporter:
-              {{ range $i, $c := . }}{{ if lt $i 20 }}{{ if $i }}, {{ end }}{{ .Labels.cluster }}{{ end }}{{ end }}{{ if gt (len .) 20 }}
-              and others, {{ len . }} in total{{ end }}{{ end }}.
+            description: |-
+              Prometheus cannot scrape etcd-monitor{{ with $labels.instance }} at {{ . }}{{ end }}. Clusters that only this exporter monitors could fail without an alert{{ with printf "etcd_monitor:exporter_missed{job=%q,instance=%q,cluster!=%q}" $labels.job $labels.instance $labels.cluster | query | sortByLabel "cluster" }}. Without an exporter: {{ range $i, $c := . }}{{ if lt $i 20 }}{{ if $i }}, {{ end }}{{ .Labels.cluster }}{{ end }}{{ end }}{{ if gt (len .) 20 }} and others, {{ len . }} in total{{ end }}{{ end }}.
             resolved: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} was down{{ with printf "etcd_monitor:exporter_missed{job=%q,instance=%q,cluster!=%q}" $labels.job $labels.instance $labels.cluster | query | sortByLabel "cluster" }}, so no exporter was monitoring etcd cluster {{ (first .).Labels.cluster }}{{ if gt (len .) 1 }} and others{{ end }}{{ end }}.'
             command: journalctl -u etcd-monitor | tail -20
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
             dashboard_url: /d/etcd-monitor-cluster
-
         - alert: EtcdMonitorDown
           expr: etcd_monitor:exporter_replaced
           for: 15m
           labels: {severity: warning, origin: exporter, kind: monitor_down, type: monitoring}
           annotations:
             summary: 'etcd-monitor {{ $labels.instance }} is down, but other instances are still monitoring its clusters.'
-            description: >-
-              Prometheus cannot scrape etcd-monitor at {{ $labels.instance }}. Each of its clusters is still monitored
-              by another instance.
+            description: |-
+              Prometheus cannot scrape etcd-monitor at {{ $labels.instance }}. Each of its clusters is still monitored by another instance.
             resolved: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} was down.'
             command: journalctl -u etcd-monitor | tail -20
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
             dashboard_url: /d/etcd-monitor-cluster
-
         # A target label `cluster` replaces ours unless Prometheus honours our labels. Then
         # all clusters of the exporter are namesakes, and no alert can say which one has failed.
         - alert: EtcdMonitorLabelsReplaced
@@ -3220,33 +2717,28 @@ spec:
           labels: {severity: warning, origin: exporter, kind: labels_replaced, type: monitoring}
           annotations:
             summary: 'All clusters monitored by etcd-monitor {{ $labels.instance }} appear as etcd cluster {{ $labels.cluster }}.'
-            description: >-
-              Prometheus is overwriting the `cluster` label on metrics from etcd-monitor at {{ $labels.instance }} with a target label.
-              If the exporter monitors several clusters, alerts and dashboards cannot tell them apart.
+            description: |-
+              Prometheus is overwriting the `cluster` label on metrics from etcd-monitor at {{ $labels.instance }} with a target label. If the exporter monitors several clusters, alerts and dashboards cannot tell them apart.
             resolved: 'All clusters monitored by etcd-monitor {{ $labels.instance }} appeared as etcd cluster {{ $labels.cluster }}.'
             command: etcd-monitor check prometheus http://localhost:9090
             run_on: the Prometheus host
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorLabelsReplaced.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # The old configuration stays in use until a restart, which then fails.
         - alert: EtcdMonitorConfigRejected
-          expr: >-
-            etcd_monitor:exporter_audience and on (job, instance) last_over_time(etcd_monitor_config_last_reload_successful[3m]) == 0
-            or on (job, instance) group by (job, instance) (last_over_time(etcd_monitor_config_last_reload_successful[3m]) == 0)
+          expr: |-
+            etcd_monitor:exporter_audience and on (job, instance) last_over_time(etcd_monitor_config_last_reload_successful[3m]) == 0 or on (job, instance) group by (job, instance) (last_over_time(etcd_monitor_config_last_reload_successful[3m]) == 0)
           for: 5m
           labels: {severity: warning, origin: exporter, kind: config_rejected, type: monitoring}
           annotations:
             summary: 'etcd-monitor {{ $labels.instance }} has rejected its new configuration.'
-            description: >-
-              The configuration of etcd-monitor at {{ $labels.instance }} is invalid. The previous configuration is still in use,
-              but the next restart will fail.
+            description: |-
+              The configuration of etcd-monitor at {{ $labels.instance }} is invalid. The previous configuration is still in use, but the next restart will fail.
             resolved: 'etcd-monitor {{ $labels.instance }} had rejected its new configuration.'
             command: etcd-monitor check config /etc/etcd-monitor/etcd-monitor.yml
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorConfigRejected.md
             dashboard_url: /d/etcd-monitor-cluster
-
         - alert: EtcdMonitorScrapeErrors
           expr: min by (cluster, collector) (last_over_time(etcd_monitor_scrape_collector_success[3m])) == 0
           for: 5m
@@ -3254,37 +2746,30 @@ spec:
           labels: {severity: warning, origin: exporter, kind: collector_failed, type: monitoring}
           annotations:
             summary: 'The {{ $labels.collector }} collector in etcd-monitor is failing for etcd cluster {{ $labels.cluster }}.'
-            description: >-
-              The {{ $labels.collector }} collector is failing for {{ $labels.cluster }}. Alerts that need its metrics cannot
-              fire.
+            description: |-
+              The {{ $labels.collector }} collector is failing for {{ $labels.cluster }}. Alerts that need its metrics cannot fire.
             resolved: 'The {{ $labels.collector }} collector in etcd-monitor was failing for etcd cluster {{ $labels.cluster }}.'
             command: journalctl -u etcd-monitor | grep 'collector failed' | tail -3
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # Without this, an exporter that is not allowed to log in would say nothing
         # about the quorum. A cluster that does not respond at all has its own alert.
         - alert: EtcdMonitorScrapeErrors
-          expr: >-
-            max by (cluster, reason) (etcd_monitor_cluster_quorum_unknown{reason!="no_answer"} or last_over_time(etcd_monitor_cluster_quorum_unknown{reason!="no_answer"}[1m])) == 1
-            unless on (cluster) last_over_time(etcd_monitor_cluster_has_quorum[2m])
+          expr: |-
+            max by (cluster, reason) (etcd_monitor_cluster_quorum_unknown{reason!="no_answer"} or last_over_time(etcd_monitor_cluster_quorum_unknown{reason!="no_answer"}[1m])) == 1 unless on (cluster) last_over_time(etcd_monitor_cluster_has_quorum[2m])
           for: 5m
           keep_firing_for: 3m
           labels: {severity: warning, origin: exporter, kind: quorum_unknown, type: monitoring}
           annotations:
             summary: 'It is unknown whether etcd cluster {{ $labels.cluster }} has a quorum ({{ $labels.reason }}).'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'}[2m]))"
-              $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              etcd-monitor cannot confirm a quorum in {{ $labels.cluster }}: {{ $labels.reason }}. If the
-              cluster loses its quorum, EtcdQuorumLost will not fire.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'}[2m]))" $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}} etcd-monitor cannot confirm a quorum in {{ $labels.cluster }}: {{ $labels.reason }}. If the cluster loses its quorum, EtcdQuorumLost will not fire.
             resolved: 'It was unknown whether etcd cluster {{ $labels.cluster }} had a quorum.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # If the quorum could be confirmed before, the cause is not an installation mistake. It may be
         # an outage, for which nothing else would page.
         # Tested in rules/tests/exporter_all_unseen.yml.
@@ -3310,53 +2795,45 @@ spec:
           labels: {severity: critical, origin: exporter, kind: quorum_unknown, type: monitoring}
           annotations:
             summary: 'It is no longer known whether etcd cluster {{ $labels.cluster }} has a quorum.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'}[2m]))"
-              $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
-              Writes to {{ $labels.cluster }} may be failing without triggering EtcdQuorumLost.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'}[2m]))" $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}} Writes to {{ $labels.cluster }} may be failing without triggering EtcdQuorumLost.
             resolved: 'It was unknown whether etcd cluster {{ $labels.cluster }} had a quorum.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # Half of the alerts depend on the members' own metrics. Those of a member
         # that is down do not matter. Behind a load balancer a different member may
         # respond, which is not an error.
         - alert: EtcdMonitorScrapeErrors
-          expr: >-
-            max by (cluster, member, reason) (etcd_monitor_member_digest_error{reason!="wrong_member"} or last_over_time(etcd_monitor_member_digest_error{reason!="wrong_member"}[1m])) == 1
-            unless on (cluster, member) max by (cluster, member) (last_over_time(etcd_monitor_member_up[2m])) == 0
+          expr: |-
+            max by (cluster, member, reason) (etcd_monitor_member_digest_error{reason!="wrong_member"} or last_over_time(etcd_monitor_member_digest_error{reason!="wrong_member"}[1m])) == 1 unless on (cluster, member) max by (cluster, member) (last_over_time(etcd_monitor_member_up[2m])) == 0
           for: 5m
           keep_firing_for: 3m
           labels: {severity: warning, origin: exporter, kind: digest_failed, type: monitoring}
           annotations:
             summary: 'etcd-monitor cannot read metrics from {{ or $labels.member "a member" }} in etcd cluster {{ $labels.cluster }} ({{ $labels.reason }}).'
-            description: >-
-              The member's own metrics cannot be read: {{ $labels.reason }}. Alerts on its disk, requests, watchers,
-              memory and file descriptors cannot fire.
+            description: |-
+              The member's own metrics cannot be read: {{ $labels.reason }}. Alerts on its disk, requests, watchers, memory and file descriptors cannot fire.
             resolved: 'etcd-monitor was unable to read the metrics of {{ with $labels.member }}member {{ . }}{{ else }}a member{{ end }} of etcd cluster {{ $labels.cluster }}.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
     # Which unreachable endpoints still matter.
     - name: etcd-monitor-endpoints
       rules:
         # Members that have left the member list of a working cluster in the last day. The value is a
         # timestamp, and server_id is etcd's own label for the member ID.
         - record: etcd_monitor:member_removed
-          expr: >-
+          expr: |-
             max by (cluster, member_id, server_id) (
               (
                 time() * label_replace(last_over_time(etcd_monitor_member_info[1h]), "server_id", "$1", "member_id", "(.*)")
                 and on (cluster) (etcd_monitor_member_info and on (cluster) etcd_monitor_cluster_has_quorum == 1)
               )
               or etcd_monitor:member_removed > time() - 86400
-            )
-            unless on (cluster, member_id) etcd_monitor_member_info
-
+            ) unless on (cluster, member_id) etcd_monitor_member_info
         # Endpoints that cannot be measured. If a member was removed and all others respond, an
         # unreachable endpoint without a member is assumed to be left over from that member.
         - record: etcd_monitor:endpoint_unseen
@@ -3368,66 +2845,55 @@ spec:
               # It has a page, and its cluster cannot be measured.
               or (ALERTS{alertname="EtcdCertificateExpiring",severity="critical"} and on (cluster) etcd_monitor:cluster_unseen)
             , "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)"))
-
     # What the exporter does besides monitoring.
     - name: etcd-monitor-duties
       rules:
         # The stored history, which survives a restart of the exporter. These series exist
         # only if it is written to a database.
         - alert: EtcdMonitorStorageFailing
-          expr: >-
-            etcd_monitor:exporter_audience and on (job, instance) last_over_time(etcd_monitor_storage_up[3m]) == 0
-            or on (job, instance) group by (job, instance) (last_over_time(etcd_monitor_storage_up[3m]) == 0)
+          expr: |-
+            etcd_monitor:exporter_audience and on (job, instance) last_over_time(etcd_monitor_storage_up[3m]) == 0 or on (job, instance) group by (job, instance) (last_over_time(etcd_monitor_storage_up[3m]) == 0)
           for: 10m
           keep_firing_for: 3m
           labels: {severity: warning, origin: exporter, kind: storage_failing, type: monitoring}
           annotations:
             summary: 'etcd-monitor {{ $labels.instance }} cannot write history to its database.'
-            description: >-
-              Every recent attempt by etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) to write to its
-              database has failed. History is buffered in memory. Once the buffer is full, the oldest rows are lost.
+            description: |-
+              Every recent attempt by etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) to write to its database has failed. History is buffered in memory. Once the buffer is full, the oldest rows are lost.
             resolved: 'etcd-monitor {{ $labels.instance }} was unable to write history to its database.'
             command: journalctl -u etcd-monitor | grep 'history cannot be written' | tail -3
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorStorageFailing.md
             dashboard_url: /d/etcd-monitor-cluster
-
         - alert: EtcdMonitorStorageDropping
-          expr: >-
-            0 * etcd_monitor:exporter_audience and on (job, instance) increase(etcd_monitor_storage_dropped_rows_total[15m]) > 0
-            or on (job, instance) sum by (job, instance) (max by (job, instance, kind) (increase(etcd_monitor_storage_dropped_rows_total[15m]))) > 0
+          expr: |-
+            0 * etcd_monitor:exporter_audience and on (job, instance) increase(etcd_monitor_storage_dropped_rows_total[15m]) > 0 or on (job, instance) sum by (job, instance) (max by (job, instance, kind) (increase(etcd_monitor_storage_dropped_rows_total[15m]))) > 0
           labels: {severity: warning, origin: exporter, kind: storage_dropping, type: monitoring}
           annotations:
             summary: 'etcd-monitor {{ $labels.instance }} is losing history.'
-            description: >-
-              etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) dropped {{ if $value }}{{ $value | printf "%.0f" }}
-              {{ end }}rows of history in the last 15 minutes. Its database is accepting them too slowly or not at all.
+            description: |-
+              etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) dropped {{ if $value }}{{ $value | printf "%.0f" }} {{ end }}rows of history in the last 15 minutes. Its database is accepting them too slowly or not at all.
             resolved: 'etcd-monitor {{ $labels.instance }} was losing history.'
             command: journalctl -u etcd-monitor | grep history | tail -3
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorStorageDropping.md
             dashboard_url: /d/etcd-monitor-cluster
-
         # 512 MiB last for a day or more, even with a hundred clusters.
         - alert: EtcdMonitorStorageNearlyFull
-          expr: >-
-            0 * etcd_monitor:exporter_audience and on (job, instance) last_over_time(etcd_monitor_storage_free_bytes[3m]) < 536870912
-            or on (job, instance) min by (job, instance) (last_over_time(etcd_monitor_storage_free_bytes[3m])) < 536870912
+          expr: |-
+            0 * etcd_monitor:exporter_audience and on (job, instance) last_over_time(etcd_monitor_storage_free_bytes[3m]) < 536870912 or on (job, instance) min by (job, instance) (last_over_time(etcd_monitor_storage_free_bytes[3m])) < 536870912
           for: 10m
           keep_firing_for: 3m
           labels: {severity: warning, origin: exporter, kind: storage_nearly_full, type: monitoring}
           annotations:
             summary: 'The history disk of etcd-monitor {{ $labels.instance }} is nearly full.'
-            description: >-
-              {{ if $value }}Only {{ $value | humanize1024 }}B{{ else }}Less than 512MiB{{ end }} is free
-              where etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) keeps
-              its history. Once the disk is full, no more history can be stored.
+            description: |-
+              {{ if $value }}Only {{ $value | humanize1024 }}B{{ else }}Less than 512MiB{{ end }} is free where etcd-monitor {{ $labels.instance }} (job {{ $labels.job }}) keeps its history. Once the disk is full, no more history can be stored.
             resolved: 'The history disk of etcd-monitor {{ $labels.instance }} was nearly full.'
             command: df -h /var/lib/etcd-monitor
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorStorageNearlyFull.md
             dashboard_url: /d/etcd-monitor-cluster
-
         # A remediation policy whose conditions are met, and which nothing is blocking.
         # These series exist only if remediation is enabled.
         - alert: EtcdRemedyProposed
@@ -3437,15 +2903,13 @@ spec:
           labels: {severity: info, origin: exporter, kind: remedy_proposed, type: monitoring}
           annotations:
             summary: 'The {{ $labels.policy }} remediation policy proposes a remedy for etcd cluster {{ $labels.cluster }}.'
-            description: >-
-              The conditions of the {{ $labels.policy }} policy are met for {{ $labels.cluster }}. The cluster's status page shows
-              the steps and the command that runs them.
+            description: |-
+              The conditions of the {{ $labels.policy }} policy are met for {{ $labels.cluster }}. The cluster's status page shows the steps and the command that runs them.
             resolved: 'The {{ $labels.policy }} remediation policy proposed a remedy for etcd cluster {{ $labels.cluster }}.'
             command: curl -fsSG http://localhost:8080/api/v1/events -d type=remedy_proposed -d format=csv -d 'cluster={{ $labels.cluster | urlquery }}'
             run_on: the exporter's host, with https and a login if the exporter requires them
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRemedyProposed.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # The policy tries again after a pause, but not for ever.
         - alert: EtcdRemedyFailed
           expr: max by (cluster, policy) (etcd_monitor_remedy_failed) == 1
@@ -3453,15 +2917,13 @@ spec:
           labels: {severity: warning, origin: exporter, kind: remedy_failed, type: monitoring}
           annotations:
             summary: 'The {{ $labels.policy }} remediation policy could not repair etcd cluster {{ $labels.cluster }}.'
-            description: >-
-              The last remedy that the {{ $labels.policy }} policy ran on {{ $labels.cluster }} failed. The cluster's status page
-              shows why.
+            description: |-
+              The last remedy that the {{ $labels.policy }} policy ran on {{ $labels.cluster }} failed. The cluster's status page shows why.
             resolved: 'The {{ $labels.policy }} remediation policy failed to repair etcd cluster {{ $labels.cluster }}.'
             command: curl -fsSG http://localhost:8080/api/v1/events -d type=remedy_failed -d format=csv -d 'cluster={{ $labels.cluster | urlquery }}'
             run_on: the exporter's host, with https and a login if the exporter requires them
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRemedyFailed.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # The exporter has waited for 15 minutes already.
         - alert: EtcdLockLeftBehind
           expr: max by (cluster) (etcd_monitor_operation_lock_left_behind) == 1
@@ -3469,15 +2931,13 @@ spec:
           labels: {severity: warning, origin: exporter, kind: lock_left_behind, type: monitoring}
           annotations:
             summary: 'An operation has held the lock on etcd cluster {{ $labels.cluster }} for more than 15 minutes.'
-            description: >-
-              No other operation or remedy can start on {{ $labels.cluster }}. The cluster's status page shows who holds the
-              lock, and the command that releases it if that process has crashed.
+            description: |-
+              No other operation or remedy can start on {{ $labels.cluster }}. The cluster's status page shows who holds the lock, and the command that releases it if that process has crashed.
             resolved: 'An operation held the lock on etcd cluster {{ $labels.cluster }} for too long.'
             command: etcd-monitor ctl unlock --dry-run --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLockLeftBehind.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
     # An alert whose input metrics are missing stays silent, as if all were well.
     - name: etcd-monitor-input
       rules:
@@ -3485,7 +2945,7 @@ spec:
         # exports some. A disabled collector has no success metric, and so is not checked. Clusters
         # that the exporter has only just begun to monitor, or cannot read, are excluded.
         - record: etcd_monitor:metrics_missing
-          expr: >-
+          expr: |-
             group by (cluster, job, instance, missing) (
               label_replace(
                 etcd_monitor_cluster_up
@@ -3535,41 +2995,34 @@ spec:
                   or etcd_monitor_cluster_blind_spot{subject="member_metrics"}
                 )
               , "missing", "etcd_monitor_member_wal_fsync_duration_seconds_bucket", "", "")
-            )
-            and on (cluster, job, instance) (etcd_monitor_cluster_up offset 5m or etcd_monitor_scrape_duration_seconds offset 5m)
-            unless on (cluster, job, instance) (
+            ) and on (cluster, job, instance) (etcd_monitor_cluster_up offset 5m or etcd_monitor_scrape_duration_seconds offset 5m) unless on (cluster, job, instance) (
               etcd_monitor_cluster_up == 0 or etcd_monitor_cluster_has_quorum == 0 or etcd_monitor_cluster_quorum_unknown == 1
               or max by (cluster, job, instance) (etcd_monitor_member_up) == 0
               or etcd_monitor_cluster_blind_spot{subject=~"members|status|read"}
             )
-
         # The range bridges failed scrapes.
         - alert: EtcdMetricsMissing
-          expr: >-
+          expr: |-
             group by (cluster, missing) (last_over_time(etcd_monitor:metrics_missing[5m]))
           for: 15m
           labels: {severity: warning, origin: exporter, kind: metrics_missing, type: monitoring}
           annotations:
             summary: 'Some alerts for etcd cluster {{ $labels.cluster }} cannot fire, because metrics are missing.'
-            description: >-
-              Prometheus has no {{ $labels.missing }} for {{ $labels.cluster }}, although its collector is enabled. A filter
-              is probably dropping it and related metrics.
+            description: |-
+              Prometheus has no {{ $labels.missing }} for {{ $labels.cluster }}, although its collector is enabled. A filter is probably dropping it and related metrics.
             resolved: 'The alerts for etcd cluster {{ $labels.cluster }} were missing the {{ $labels.missing }} metric.'
             command: etcd-monitor check prometheus http://localhost:9090
             run_on: the Prometheus host
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMetricsMissing.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
         # Whether an alarm still has a series, 1 or 0, while a member responds. An alarm that names no
         # current member loses its series when it is disarmed. The PrometheusRule that contains
         # EtcdAlarmActive has no room for this rule.
         - record: etcd_monitor:alarm_listed
-          expr: >-
-            group by (cluster, member, alarm) (etcd_monitor_member_alarm_active)
-            or 0 * group by (cluster, member, alarm) (
+          expr: |-
+            group by (cluster, member, alarm) (etcd_monitor_member_alarm_active) or 0 * group by (cluster, member, alarm) (
               last_over_time(etcd_monitor_member_alarm_active[1h]) and on (cluster) etcd_monitor_member_alarm_active
             )
-
         # With one scrape of /probe for each cluster, an exporter and its clusters are separate targets,
         # and no label connects them. These are the clusters' targets, until an hour after their removal.
         # The value is the time when they last responded.
@@ -3585,70 +3038,47 @@ spec:
               or (etcd_monitor:probe_target and last_over_time(etcd_monitor:exporter_cluster[1h]))
             )
             unless on (job, instance) last_over_time(etcd_monitor_build_info[1h])
-
         # A target that has never been up can be recognised as an exporter only by its job: either
         # by the name, or by other /probe targets that have responded.
         # EtcdMonitorDown covers exporters and /probe targets that were up before, and the case that there is none at all.
         - alert: EtcdMonitorNeverUp
-          expr: >-
+          expr: |-
             max by (job, instance) (
               up{job=~".*etcd-monitor([^a-z].*)?", job!~".*etcd-monitor-(operator|benchmark).*", via!="proxy"}
               or (up and on (job) etcd_monitor:probe_target)
-            ) == 0
-            and on () etcd_monitor_build_info
-            unless on (job, instance) (ALERTS{alertname="EtcdMonitorDown"} or etcd_monitor:probe_target)
+            ) == 0 and on () etcd_monitor_build_info unless on (job, instance) (ALERTS{alertname="EtcdMonitorDown"} or etcd_monitor:probe_target)
           for: 15m
           labels: {severity: warning, origin: exporter, kind: monitor_never_up, type: monitoring}
           annotations:
             summary: 'Prometheus has never reached the etcd-monitor target {{ $labels.instance }}.'
-            description: >-
-              Every scrape of {{ $labels.instance }} (job {{ $labels.job }}) is failing, with no record of an
-              earlier success. Clusters that only this target reports could fail without an alert.
+            description: |-
+              Every scrape of {{ $labels.instance }} (job {{ $labels.job }}) is failing, with no record of an earlier success. Clusters that only this target reports could fail without an alert.
             resolved: 'Prometheus had never reached the etcd-monitor target {{ $labels.instance }}.'
             command: etcd-monitor check prometheus http://localhost:9090
             run_on: the Prometheus host
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerTargetNeverUp.md
             dashboard_url: /d/etcd-monitor-cluster
-
         # A round includes a linearizable read, so a raised latency limit allows for longer rounds.
         - alert: EtcdMonitorScrapeSlow
-          expr: >-
-            max by (cluster) (min_over_time(etcd_monitor_scrape_duration_seconds[5m])) > 1
-            unless max by (cluster) (min_over_time(etcd_monitor_scrape_duration_seconds[5m]))
-            <= on (cluster) 1.5 * etcd_monitor:threshold{name="max_latency_seconds"}
+          expr: |-
+            max by (cluster) (min_over_time(etcd_monitor_scrape_duration_seconds[5m])) > 1 unless max by (cluster) (min_over_time(etcd_monitor_scrape_duration_seconds[5m])) <= on (cluster) 1.5 * etcd_monitor:threshold{name="max_latency_seconds"}
           for: 15m
           labels: {severity: info, origin: exporter, kind: scrape_slow, type: monitoring}
           annotations:
             summary: 'Checking etcd cluster {{ $labels.cluster }} is taking {{ $value | printf "%.3g" | humanizeDuration }}.'
-            description: >-
-              Every recent round of checks on {{ $labels.cluster }} has taken
-              {{ $value | printf "%.3g" | humanizeDuration }} or longer. A member that hangs delays each round until the
-              timeout, which delays alerts by the same amount.
+            description: |-
+              Every recent round of checks on {{ $labels.cluster }} has taken {{ $value | printf "%.3g" | humanizeDuration }} or longer. A member that hangs delays each round until the timeout, which delays alerts by the same amount.
             resolved: 'The checks of etcd cluster {{ $labels.cluster }} were slow.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeSlow.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-        # A dead man's switch: it always fires. If it stops arriving, Prometheus,
-        # Alertmanager or the connection between them is broken.
-        - alert: EtcdMonitorWatchdog
-          expr: vector(1)
-          labels: {severity: none, origin: exporter, kind: watchdog, type: monitoring}
-          annotations:
-            summary: 'The etcd-monitor alerting pipeline is working.'
-            description: >-
-              This alert always fires. If it stops arriving, either Prometheus has stopped evaluating rules or Alertmanager
-              has stopped delivering alerts.
-            runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorWatchdog.md
-            dashboard_url: /d/etcd-monitor-cluster
-
     # Findings that have no alert of their own, and the alert that mutes the consequences of a fault.
     - name: etcd-monitor-causes
       rules:
         # Findings that another alert already names as its cause.
         - record: etcd_monitor:finding_reported
-          expr: >-
+          expr: |-
             group by (cluster, code, member) (
               (
                 last_over_time(etcd_monitor_cluster_finding{code=~"certificate_.+|login_rejected|peer_port_closed|status_denied"}[3m])
@@ -3661,17 +3091,15 @@ spec:
                 and on (cluster) ALERTS{alertname="EtcdNoFaultTolerance"}
               )
             )
-
         # Findings that have no alert of their own. If another alert already reports the finding,
         # this one does not start, but it does continue if it is already firing.
         # `make generate` copies the codes from the catalogue of checks.
         - alert: EtcdFindingPersists
-          expr: >-
+          expr: |-
             group by (cluster, code, member) (last_over_time(etcd_monitor_cluster_finding{
               severity="warning",
               code=~"backups_endangered|certificate_other_ca|certificate_wrong_name|certificate_wrong_usage|hash_denied|login_rejected|login_unanswered|member_unconfirmed|peer_port_closed|release_loses_data|status_denied|too_old_for_kubernetes"
-            }[3m]))
-            unless on (cluster, code, member) (
+            }[3m])) unless on (cluster, code, member) (
               etcd_monitor:finding_reported
               unless on (cluster, code, member) ALERTS{alertname="EtcdFindingPersists",alertstate="firing"}
             )
@@ -3680,48 +3108,24 @@ spec:
           labels: {severity: warning, origin: exporter, kind: finding_persists, type: cluster_health}
           annotations:
             summary: 'etcd cluster {{ $labels.cluster }} has a persistent {{ $labels.code }} finding.'
-            description: >-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='finding_persists',member=%q,subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='finding_persists',member=%q,subject=%q}[2m]))"
-              $labels.cluster $labels.member $labels.code $labels.cluster $labels.member $labels.code | query }}{{ .Labels.cause }} {{ end -}}
-              {{ $labels.code }} persists{{ with $labels.member }} on {{ . }}{{ end }} in
-              {{ $labels.cluster }}.
+            description: |-
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='finding_persists',member=%q,subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='finding_persists',member=%q,subject=%q}[2m]))" $labels.cluster $labels.member $labels.code $labels.cluster $labels.member $labels.code | query }}{{ .Labels.cause }} {{ end -}} {{ $labels.code }} persists{{ with $labels.member }} on {{ . }}{{ end }} in {{ $labels.cluster }}.
             resolved: 'etcd cluster {{ $labels.cluster }} had a persistent {{ $labels.code }} finding.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFindingPersists.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-        # Never sent. Alertmanager mutes warnings by the `kind` label of their cause. This alert
-        # copies the kind of the other alerts and extends it in time, because a consequence stays
-        # in a five-minute range after its cause has ended, and may fire before a cause with a long
-        # `for`. A pending cause counts only for its first twelve minutes. Otherwise one that never
-        # fires could mute warnings for ever.
-        - alert: EtcdFaultKnown
-          expr: >-
-            group by (cluster, member, kind, alarm, fault_severity) (label_replace(
-              last_over_time(ALERTS{alertname=~"Etcd.+",origin="exporter",severity!="none",type!="monitoring",alertstate="firing"}[7m])
-              or ALERTS{origin="exporter",kind=~"wal_fsync_slow|peer_round_trip_slow|member_unstarted",severity="warning",alertstate="pending"}
-              unless last_over_time(ALERTS{origin="exporter",kind=~"wal_fsync_slow|peer_round_trip_slow|member_unstarted",alertstate="pending"}[1h] offset 12m)
-            , "fault_severity", "$1", "severity", "(.*)"))
-          labels: {severity: none, origin: exporter, type: monitoring}
-          annotations:
-            summary: 'A fault in etcd cluster {{ $labels.cluster }} has its own alert ({{ $labels.kind }}).'
-            description: That alert is firing, is pending or has just resolved. Alerts on its consequences are muted.
-            runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFaultKnown.md
-            dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
     # Alertmanager does not notice when a muted warning ends. If the warning fires again,
     # Alertmanager treats it as already sent. This group reports such warnings.
     - name: etcd-monitor-returns
       rules:
         # 1 while a warning is firing, then 0 for as long as Alertmanager may wait to send the resolution.
         - record: etcd_monitor:warning_firing
-          expr: >-
+          expr: |-
             max by (cluster, alertname, name, origin, kind, type, member, job, instance, op, endpoint, file, subject, code, collector, missing, peer, reason) (label_replace(
               ALERTS{alertname=~"Etcd.+",origin="exporter",severity="warning",kind!="warning_returned",alertstate="firing"}
               or 0 * last_over_time(ALERTS{alertname=~"Etcd.+",origin="exporter",severity="warning",kind!="warning_returned",alertstate="firing"}[7m])
             , "name", "$1", "alertname", "(.*)"))
-
         # Generated from the inhibition rules by `make generate`.
         - record: etcd_monitor:warning_muted
           expr: |-
@@ -3749,20 +3153,18 @@ spec:
               or etcd_monitor:warning_firing{alertname="EtcdClusterNoLongerObserved",instance!=""}
                 and on (job, instance) ALERTS{alertname="EtcdMonitorDown",origin="exporter",alertstate="firing"}
             )
-
         # The last sample is 1 if the resolution may have been muted, and 0 if it was not.
         - record: etcd_monitor:warning_ended_muted
-          expr: >-
+          expr: |-
             max by (cluster, alertname, name, origin, kind, type, member, job, instance, op, endpoint, file, subject, code, collector, missing, peer, reason) (
               (last_over_time(etcd_monitor:warning_muted[7m]) or etcd_monitor:warning_firing)
               and etcd_monitor:warning_firing == 0
             )
-
         # After twelve hours, Alertmanager repeats the warning itself. This alert lasts as long as the
         # warning, even if the warning is muted again. Like group_wait, `for` gives the alert about a
         # cause time to fire first.
         - alert: EtcdWarningReturned
-          expr: >-
+          expr: |-
             group by (cluster, name, member, instance, endpoint, file, subject) (
               etcd_monitor:warning_firing == 1 and last_over_time(etcd_monitor:warning_ended_muted[12h]) == 1
               unless etcd_monitor:warning_muted
@@ -3773,10 +3175,8 @@ spec:
           labels: {severity: warning, origin: exporter, kind: warning_returned, type: monitoring}
           annotations:
             summary: '{{ $labels.name }} is firing again {{ if $labels.cluster }}in etcd cluster {{ $labels.cluster }}{{ else }}for {{ $labels.instance }}{{ end }}.'
-            description: >-
-              {{ $labels.name }} has returned{{ with or $labels.member $labels.endpoint $labels.file $labels.subject $labels.instance }}
-              for {{ . }}{{ end }}{{ with $labels.cluster }} in {{ . }}{{ end }}.
-              If it was muted when it last ended, Alertmanager may not send it this time.
+            description: |-
+              {{ $labels.name }} has returned{{ with or $labels.member $labels.endpoint $labels.file $labels.subject $labels.instance }} for {{ . }}{{ end }}{{ with $labels.cluster }} in {{ . }}{{ end }}. If it was muted when it last ended, Alertmanager may not send it this time.
             resolved: '{{ $labels.name }} was firing again {{ if $labels.cluster }}in etcd cluster {{ $labels.cluster }}{{ else }}for {{ $labels.instance }}{{ end }}.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root

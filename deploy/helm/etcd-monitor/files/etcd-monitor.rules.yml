@@ -135,14 +135,15 @@ groups:
           max by («cluster:», subject«keep:, LABEL») (
             (
               max without (reason) (
-                last_over_time(etcd_monitor_cluster_quorum_unknown{reason!~"no_answer|tls"}[1m])
-                or 0 * last_over_time(etcd_monitor_cluster_quorum_unknown[1m])
+                last_over_time(etcd_monitor_cluster_quorum_unknown{reason!~"no_answer|tls"}[2m])
+                or 0 * last_over_time(etcd_monitor_cluster_quorum_unknown[2m])
               )
               and max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1
             )
             + ignoring (subject) group_right () 0 * last_over_time(etcd_monitor_cluster_identity[5m])
           ) and on («cluster:», subject«keep:, LABEL») etcd_monitor:namesake unless on («cluster:», subject«keep:, LABEL») (
-            last_over_time(etcd_monitor_cluster_identity[5m]) and ignoring (subject) last_over_time(etcd_monitor_cluster_has_quorum[1m])
+            last_over_time(etcd_monitor_cluster_identity[5m])
+            and ignoring (subject) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m]))
           )
       - record: etcd_monitor:exporter_without_peer
         expr: |-
@@ -156,7 +157,7 @@ groups:
             etcd_monitor:namesake_up == 0 or etcd_monitor:namesake_quorum_unknown
             or (
               etcd_monitor:exporter_missed and on («cluster:»«keep:, LABEL») etcd_monitor_cluster_up
-              unless on («cluster:», job, instance«keep:, LABEL») last_over_time(etcd_monitor_cluster_up[1m])
+              unless on («cluster:», job, instance«keep:, LABEL») (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
             )
           )
   - name: etcd-monitor-quorum

@@ -338,8 +338,8 @@ groups:
           max by («cluster:», job, via, instance«keep:, LABEL») (
             last_over_time(etcd_server:namesake_peer[1d]) * on («cluster:», job, via, server_id«keep:, LABEL») group_left ()
             max by («cluster:», job, via, server_id«keep:, LABEL») (label_replace(label_join(
-              last_over_time(etcd_server_id«selector:{SELECTOR}»[1m]) * on («cluster:», job, instance«keep:, LABEL») group_left ()
-              max by («cluster:», job, instance«keep:, LABEL») (last_over_time(etcd_server_has_leader«selector:{SELECTOR}»[1m]))
+              (etcd_server_id«selector:{SELECTOR}» or last_over_time(etcd_server_id«selector:{SELECTOR}»[1m])) * on («cluster:», job, instance«keep:, LABEL») group_left ()
+              max by («cluster:», job, instance«keep:, LABEL») (etcd_server_has_leader«selector:{SELECTOR}» or last_over_time(etcd_server_has_leader«selector:{SELECTOR}»[1m]))
             , "was", "", "job"), "job", "", "«cluster:»", ".+"))
           )
       - record: etcd_server:namesake_leaderless
@@ -353,8 +353,9 @@ groups:
         expr: |-
           group by («cluster:», job, via«keep:, LABEL») (
             label_replace(label_join(
-              etcd_server:target and on («cluster:», job, instance«keep:, LABEL») max by («cluster:», job, instance«keep:, LABEL») (max_over_time(up«selector:{SELECTOR}»[1m]) or up«selector:{SELECTOR}») == 0
+              etcd_server:target and on («cluster:», job, instance«keep:, LABEL») max by («cluster:», job, instance«keep:, LABEL») (up«selector:{SELECTOR}») == 0
             , "was", "", "job"), "job", "", "«cluster:»", ".+")
+            unless on («cluster:», job, via, instance«keep:, LABEL») (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m]))
             and on («cluster:», job, via«keep:, LABEL») last_over_time(etcd_server:name_shared[1d])
             and on («cluster:», job, via, instance«keep:, LABEL») last_over_time(etcd_server:has_leader[1d])
             unless on («cluster:», job, via, instance«keep:, LABEL») etcd_server:peers_have_leader
