@@ -129,7 +129,7 @@ func latencyPanels() []*panel {
 			combinesMembers(m, statusMetric).id(16),
 		probeLatency("Write latency (slowest member)", "Latency of probes that write one small key, including two disk syncs and a round trip.",
 			"{{cluster}}", perCluster, "write").noDataHint("requires --probe.write").combinesMembers(m, statusMetric).id(17),
-		heatmap("Read latency distribution", "Number of answered linearizable probes by latency. Two bands indicate two groups, such as nearby members and a distant one.",
+		heatmap("Read latency distribution", "Number of linearizable probes by latency, including timeouts. Two bands indicate two groups, such as nearby members and a distant one.",
 			rangeQuery("{{le}}", heat), rangeQuery("", native)).id(18),
 		graph("Failed probes", "Failed probes per second, by reason. Timeouts are also included in the percentiles.", rangeQuery("{{cluster}} {{op}}: {{reason}}", failed)).
 			unit("reqps").combinesMembers(m, statusMetric).noDataHint("the metric appears with the first failed probe").size(12, 8).id(20),

@@ -66,15 +66,12 @@ const rateInterval, alertWindow = "[$__rate_interval]", "[5m]"
 // probeQuantile returns a query for quantile q of each member's latency for the probe op, including timeouts.
 // It mirrors the recording rule etcd_monitor:probe_latency_seconds:p99.
 func (s scope) probeQuantile(q, op, window string) string {
-	rate := func(suffix string, matchers ...string) string {
-		return "rate(" + s.selector("etcd_monitor_probe_"+suffix, append(matchers, fmt.Sprintf("op=%q", op))...) + window + ")"
+	rate := func(suffix string) string {
+		return "rate(" + s.selector("etcd_monitor_probe_duration_seconds"+suffix, fmt.Sprintf("op=%q", op)) + window + ")"
 	}
 
-	timeouts := "label_replace(" + rate("errors_total", `reason="timeout"`) + `, "le", "+Inf", "", "")`
-	classic := aggregate("sum", perMember+", le", rate("duration_seconds_bucket")+" or "+timeouts)
-	native, converted := aggregate("sum", perMember, rate("wait_seconds")), aggregate("sum", perMember, rate("duration_seconds"))
-	return fmt.Sprintf("histogram_quantile(%[1]s, %[2]s) >= 0\nor\nhistogram_quantile(%[1]s, %[3]s) < Inf\nor\nhistogram_quantile(%[1]s, %[4]s)",
-		q, classic, native, converted)
+	classic, native := aggregate("sum", perMember+", le", rate("_bucket")), aggregate("sum", perMember, rate(""))
+	return fmt.Sprintf("histogram_quantile(%[1]s, %[2]s) >= 0\nor\nhistogram_quantile(%[1]s, %[3]s)", q, classic, native)
 }
 
 func jobAsCluster(query string) string {
