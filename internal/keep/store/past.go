@@ -73,10 +73,22 @@ type Span struct {
 	Aggregate Aggregate
 }
 
+// StepStart returns the start of the step that contains t. Steps count from 1970, because Thanos and VictoriaMetrics
+// move a query to such steps, whereas time.Truncate counts from the year 1. A step of 0 changes nothing.
+func StepStart(t time.Time, step time.Duration) time.Time {
+	return stepStartFrom(time.Unix(0, 0), t, step)
+}
+
+// stepStartFrom is like StepStart, for steps of which one begins at origin.
+func stepStartFrom(origin, t time.Time, step time.Duration) time.Time {
+	offset := origin.Sub(origin.Truncate(step))
+	return t.Add(-offset).Truncate(step).Add(offset)
+}
+
 // InWholeSteps returns the span from the start of its first step to the end of its last one. Every store reads
 // this span, because a rollup cannot be split. A step of 0 changes nothing.
 func (s Span) InWholeSteps(step time.Duration) Span {
-	s.From, s.To = s.From.Truncate(step), s.To.Add(max(step-1, 0)).Truncate(step)
+	s.From, s.To = StepStart(s.From, step), StepStart(s.To.Add(max(step-1, 0)), step)
 	return s
 }
 
@@ -118,11 +130,15 @@ func (a Aggregate) Of(f Metric, s *Sum) (float64, bool) {
 type Past struct {
 	Source string        // sqlite, postgresql, timescaledb or prometheus
 	Step   time.Duration // period of each row; 0 for the original points
-	Rows   []Row         // rows of the same member are sorted by time
+	Rows   []Row         // as read, the rows of a member are sorted by time
 	Labels map[cluster.ID]string
-	// Until is the end of the stored history. Later points exist only in memory.
+	// Offset moves the steps away from those of [StepStart], for stored rollups that do not fit into these.
+	Offset time.Duration
+	// Aggregated is set if the Sums come from [SumOfAggregate], so that their weight is unknown.
+	Aggregated bool
+	// Until is the end of the last stored row. Later points exist only in memory.
 	Until time.Time
-	// Partial is set if rows may be missing, because a part of the storage did not respond.
+	// Partial is set if rows may be missing, because a part of the storage did not respond or has a gap.
 	Partial bool
 }
 
@@ -183,38 +199,50 @@ func (r *Row) Append(later *Row) {
 	}
 }
 
-// Add appends r to rows, or merges it into the last row if both belong to the same member and step. Merging
-// as rows are read keeps a long history from using more memory than the result. If step is 0, rows are never
-// merged.
-func Add(rows []Row, r Row, step time.Duration) []Row {
-	if step <= 0 {
-		return append(rows, r)
+// origin returns a time at which a step begins.
+func (p *Past) origin() time.Time { return time.Unix(0, 0).Add(p.Offset) }
+
+// Add appends a row, or merges it into the last one if both belong to the same member and step. Merging
+// as rows are read keeps a long history from using more memory than the result.
+func (p *Past) Add(r Row) {
+	r.At = stepStartFrom(p.origin(), r.At, p.Step)
+	if n := len(p.Rows); p.Step > 0 && n > 0 && p.Rows[n-1].Member == r.Member && p.Rows[n-1].At.Equal(r.At) {
+		p.Rows[n-1].Append(&r)
+		return
 	}
-	r.At = r.At.Truncate(step)
-	if n := len(rows); n > 0 && rows[n-1].Member == r.Member && rows[n-1].At.Equal(r.At) {
-		rows[n-1].Append(&r)
-		return rows
-	}
-	return append(rows, r)
+	p.Rows = append(p.Rows, r)
 }
 
-// Merge combines the rows of each member that fall into the same step. Steps are aligned to from, which may
-// be the zero time. If step is 0, rows is returned unchanged. Each member's rows must be sorted by time, and
-// stay sorted in the result.
+// Include adds points, and leaves one row for each member and step. Within a step, the points count as the latest.
+func (p *Past) Include(points []Point) {
+	for i := range points {
+		for _, r := range points[i].Rows() {
+			p.Add(r)
+		}
+	}
+	p.Rows = Merge(p.Rows, p.origin(), p.Step)
+}
+
+// Merge combines the rows of each member that fall into the same step. Steps are aligned to from.
+// If step is 0, rows is returned unchanged. Within a step, they must be sorted by time.
 func Merge(rows []Row, from time.Time, step time.Duration) []Row {
 	if step <= 0 {
 		return rows
 	}
 	var out []Row
-	last := map[cluster.ID]int{} // index in out of each member's last row
-	offset := from.Sub(from.Truncate(step))
+	type memberStep struct {
+		member cluster.ID
+		at     int64
+	}
+	index := map[memberStep]int{} // in out
 	for _, r := range rows {
-		r.At = r.At.Add(-offset).Truncate(step).Add(offset)
-		if i, ok := last[r.Member]; ok && out[i].At.Equal(r.At) {
+		r.At = stepStartFrom(from, r.At, step)
+		key := memberStep{member: r.Member, at: r.At.UnixNano()}
+		if i, ok := index[key]; ok {
 			out[i].Append(&r)
 			continue
 		}
-		last[r.Member] = len(out)
+		index[key] = len(out)
 		out = append(out, r)
 	}
 	return out

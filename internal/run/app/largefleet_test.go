@@ -76,26 +76,26 @@ func measureFleet(t *testing.T, binary, file string, clusters int, length time.D
 // memory is as full as after three hours. It counts the queries, which are ten for each cluster.
 func pastHours(t *testing.T) (url string, queries *atomic.Int64) {
 	t.Helper()
-	answer := func(kind string, members int, values string) string {
+	answer := func(members int, values string) string {
 		var all []string
 		for i := range members {
 			all = append(all, fmt.Sprintf(`{"metric":{"member":"fake-%d","member_id":"a00%[1]d"},%s}`, i, values))
 		}
-		return fmt.Sprintf(`{"status":"success","data":{"resultType":%q,"result":[%s]}}`, kind, strings.Join(all, ","))
+		return fmt.Sprintf(`{"status":"success","data":{"resultType":"matrix","result":[%s]}}`, strings.Join(all, ","))
 	}
 	random := suite.Random(t)
-	answers := map[string]string{"member_info": answer("vector", 3, `"value":[0,"1"]`)}
+	answers := map[string]string{"member_info": answer(3, `"values":[[0,"1"]]`)}
 	for metric, most := range map[string]float64{"size_bytes": 0, "in_use_bytes": 1e8, "lag_entries": 3, "rtt_seconds": 0.005, "fsync": 0.005} {
 		var points []string
 		for i := range int64(1000) {
 			points = append(points, fmt.Sprintf(`[%d,"%.6f"]`, time.Now().Unix()-10*(1000-i), most*random.Float64()))
 		}
-		answers[metric] = answer("matrix", 3, `"values":[`+strings.Join(points, ",")+"]")
+		answers[metric] = answer(3, `"values":[`+strings.Join(points, ",")+"]")
 	}
 	queries = new(atomic.Int64)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		defer queries.Add(1)
-		text := answer("matrix", 0, "") // figures that never change take no memory
+		text := answer(0, "") // figures that never change take no memory
 		for metric, known := range answers {
 			if strings.Contains(r.FormValue("query"), metric) {
 				text = known

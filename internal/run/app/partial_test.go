@@ -16,12 +16,8 @@ import (
 func TestIncompleteHistoryIsMarkedPartial(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
-	thanos := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		kind := "vector"
-		if strings.HasSuffix(r.URL.Path, "query_range") {
-			kind = "matrix"
-		}
-		_, _ = io.WriteString(w, `{"status":"success","data":{"resultType":"`+kind+`","result":[]},"warnings":["store db.internal: Unavailable"]}`)
+	thanos := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = io.WriteString(w, `{"status":"success","data":{"resultType":"matrix","result":[]},"warnings":["store db.internal: Unavailable"]}`)
 	}))
 	defer thanos.Close()
 	a := newApp(t, func(o *Options) {

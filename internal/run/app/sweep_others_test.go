@@ -61,20 +61,17 @@ func sweepNeighbourRows() []sweepRow {
 		l.routes["/api/v2/alerts"], l.routes["/api/v2/silences"] = answering("[]"), answering("[]")
 		return "alertmanager: {urls: [" + l.web.URL + "]}"
 	}
-	prometheus := func(path string) sweepRow {
-		return sweepRow{
-			kind: path, sites: []string{"internal/keep/store/prometheus/reader.go webclient.New", "internal/keep/store/prometheus/compat.go http.NewRequestWithContext"},
-			setUp: func(l *sweepLab) string {
-				l.routes["/api/v1/query"] = answering(`{"status":"success","data":{"resultType":"vector","result":[]}}`)
-				l.routes["/api/v1/query_range"] = answering(`{"status":"success","data":{"resultType":"matrix","result":[]}}`)
-				return "storage: {prometheus: {url: " + l.web.URL + "}}"
-			},
-			act: getting(history), told: sweepTexts{"answer": "^200"},
-			faults: webFaults(nil, loggedAs("cannot read the history from Prometheus", "^50[234]")),
-		}
+	prometheus := sweepRow{
+		kind: "/api/v1/query_range", sites: []string{"internal/keep/store/prometheus/reader.go webclient.New", "internal/keep/store/prometheus/compat.go http.NewRequestWithContext"},
+		setUp: func(l *sweepLab) string {
+			l.routes["/api/v1/query_range"] = answering(`{"status":"success","data":{"resultType":"matrix","result":[]}}`)
+			return "storage: {prometheus: {url: " + l.web.URL + "}}"
+		},
+		act: getting(history), told: sweepTexts{"answer": "^200"},
+		faults: webFaults(nil, loggedAs("cannot read the history from Prometheus", "^50[234]")),
 	}
 
-	return []sweepRow{prometheus("/api/v1/query"), prometheus("/api/v1/query_range"), {
+	return []sweepRow{prometheus, {
 		kind: "/api/v2/alerts", sites: []string{"internal/show/alert/alertmanager.go webclient.New", "internal/show/alert/alertmanager.go client.Get"},
 		setUp: alertmanager, act: func(l *sweepLab) string { return l.get("/api/v1/alerts") + l.get("/api/v1/clusters") },
 		told:   sweepTexts{"answer": `"ok": ?true|"alerts": ?0`},

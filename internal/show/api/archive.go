@@ -16,13 +16,13 @@ import (
 // specifies no step.
 const defaultPointsPerSeries = 1000
 
-// readArchive reads the archive, and adds the latest points, which are only in memory.
+// readArchive reads the archive, and adds the points that are only in memory.
 func (a *api) readArchive(q *apiRequest, span store.Span, points []store.Point) (store.Past, error) {
-	past, err := a.Archive.Past(q.Context(), span)
+	past, err := store.ReadWithoutGaps(q.Context(), a.Archive, span, points)
 	if err != nil {
 		return past, storageUnavailable(err)
 	}
-	past.Rows = store.Merge(append(past.Rows, rowsOf(past.Newer(points))...), time.Time{}, past.Step)
+	past.Include(past.Newer(points))
 	return past, nil
 }
 

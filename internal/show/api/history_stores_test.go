@@ -58,20 +58,7 @@ func TestEveryHistoryStoreGivesSameAnswer(t *testing.T) {
 	if now.UTC().Hour() < 23 {
 		written = slices.DeleteFunc(slices.Clone(points), func(p store.Point) bool { return !p.At.Before(now.Truncate(time.Hour)) })
 	}
-	for source, archive := range map[string]func(*testing.T) store.Archive{
-		"memory": nil,
-		"sqlite": func(t *testing.T) store.Archive {
-			path := filepath.Join(t.TempDir(), "history.db")
-			return databaseArchive(t, written, config.Storage{Path: path}, "sqlite", path)
-		},
-		"postgresql": func(t *testing.T) store.Archive {
-			var server postgrestest.Server
-			t.Cleanup(server.Stop)
-			database := server.Database(t)
-			return databaseArchive(t, written, config.Storage{PostgreSQL: database}, "pgx", server.URL(database.Database))
-		},
-		"prometheus": func(t *testing.T) store.Archive { return prometheusArchive(t, points, begin.Add(exporterMoves)) },
-	} {
+	for source, archive := range everyStore(written, points, begin.Add(exporterMoves)) {
 		t.Run(source, func(t *testing.T) {
 			clusters := &remembering{stub: &stub{views: []fleet.View{named("lab")}}, memory: store.New(store.Options{Points: len(points)})}
 			o := options(t, clusters)
@@ -90,6 +77,25 @@ func TestEveryHistoryStoreGivesSameAnswer(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// everyStore returns a function for each store that fills it: a database with the written points, and Prometheus
+// with the scraped ones. That of memory is nil.
+func everyStore(written, scraped []store.Point, moved time.Time) map[string]func(*testing.T) store.Archive {
+	return map[string]func(*testing.T) store.Archive{
+		"memory": nil,
+		"sqlite": func(t *testing.T) store.Archive {
+			path := filepath.Join(t.TempDir(), "history.db")
+			return databaseArchive(t, written, config.Storage{Path: path}, "sqlite", path)
+		},
+		"postgresql": func(t *testing.T) store.Archive {
+			var server postgrestest.Server
+			t.Cleanup(server.Stop)
+			database := server.Database(t)
+			return databaseArchive(t, written, config.Storage{PostgreSQL: database}, "pgx", server.URL(database.Database))
+		},
+		"prometheus": func(t *testing.T) store.Archive { return prometheusArchive(t, scraped, moved) },
 	}
 }
 
@@ -284,7 +290,7 @@ func randomQuestions(random *rand.Rand, begin, end time.Time) []historyQuestion 
 				{begin.Add(-upTo(time.Hour)), end},
 				{anywhere, anywhere.Add(upTo(step))},
 				{anywhere.Add(-upTo(min(20*step, 6*time.Hour))), anywhere},
-				{anywhere.Truncate(step), anywhere.Truncate(step).Add(2 * step)},
+				{since1970(anywhere, step), since1970(anywhere, step).Add(2 * step)},
 				{end.Add(-upTo(2 * time.Hour)), end},
 			} {
 				from, to := period[0].Truncate(time.Second), period[1].Truncate(time.Second)
@@ -293,6 +299,11 @@ func randomQuestions(random *rand.Rand, begin, end time.Time) []historyQuestion 
 		}
 	}
 	return questions
+}
+
+// since1970 returns the start of a step in the way that Thanos and VictoriaMetrics do.
+func since1970(t time.Time, step time.Duration) time.Time {
+	return time.Unix(t.Unix()-t.Unix()%int64(step.Seconds()), 0)
 }
 
 func (q historyQuestion) path() string {
@@ -323,7 +334,7 @@ func (q historyQuestion) check(h http.Handler, samples map[seriesName][]measured
 	}
 
 	fromPrometheus := answer.Source == "prometheus"
-	for start := q.from.Truncate(q.step); start.Before(q.to); start = start.Add(q.step) {
+	for start := since1970(q.from, q.step); start.Before(q.to); start = start.Add(q.step) {
 		end := start.Add(q.step)
 		for name, all := range samples {
 			got, found := points[pointName{name, start.Unix()}]

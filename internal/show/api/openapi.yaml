@@ -1979,7 +1979,7 @@ components:
         to: {type: string, format: date-time}
         step_seconds: {type: number, description: Time between points; 0 if all points are included.}
         truncated: {type: boolean, description: Only the newest points are included because of the limit.}
-        partial: {type: boolean, description: 'Points or whole series may be missing, because a part of the storage did not respond.'}
+        partial: {type: boolean, description: 'Points or whole series may be missing, because a part of the storage did not respond or has a gap.'}
         series:
           type: array
           items: {$ref: '#/components/schemas/Series'}

@@ -16,6 +16,9 @@ import (
 	"time"
 
 	"github.com/prometheus/common/model"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
 // Thanos downsamples blocks older than 40 hours to one point every 5 minutes, and blocks older than 10 days
@@ -61,41 +64,51 @@ type response struct {
 
 var errResultType = errors.New("the query returned an unexpected result type")
 
-// query sends a query to the endpoint query or query_range, and decodes its result into a vector or a matrix.
-func (a *compatClient) query(ctx context.Context, endpoint string, form url.Values, result model.Value) error {
+// maxQuotedError is how many bytes of an error page are quoted.
+const maxQuotedError = 200
+
+// query evaluates an expression at the end of each step of a span.
+func (a *compatClient) query(ctx context.Context, expression string, s store.Span, step time.Duration) (model.Matrix, error) {
+	form := url.Values{
+		"query": {expression},
+		"start": {fmt.Sprint(s.From.Add(step).Unix())}, "end": {fmt.Sprint(s.To.Unix())}, "step": {fmt.Sprint(int64(step.Seconds()))},
+	}
 	extended := maps.Clone(form)
 	if a.resolution >= fineResolution && !a.reader.rejectsExtraParams.Load() {
 		extended.Set("max_source_resolution", model.Duration(a.resolution.Truncate(time.Second)).String())
 	}
 
-	status, body, err := a.send(ctx, http.MethodPost, endpoint, extended)
+	status, body, err := a.send(ctx, http.MethodPost, extended)
 	if status == http.StatusBadRequest && len(extended) > len(form) {
-		status, body, err = a.send(ctx, http.MethodPost, endpoint, form)
+		status, body, err = a.send(ctx, http.MethodPost, form)
 		a.reader.rejectsExtraParams.CompareAndSwap(false, status == http.StatusOK)
 	}
 	if err != nil {
-		return err
+		return nil, err
 	}
 
 	var answer response
 	switch err := json.Unmarshal(body, &answer); {
 	case answer.Status == "error":
-		return fmt.Errorf("%s: %s", answer.ErrorType, answer.Error)
+		return nil, fmt.Errorf("%s: %s", answer.ErrorType, answer.Error)
 	case status != http.StatusOK:
-		return fmt.Errorf("the server returned %d %s", status, http.StatusText(status))
+		text := display.Truncate(strings.Join(strings.Fields(string(body)), " "), maxQuotedError, "...")
+		return nil, fmt.Errorf("the server returned %d %s: %q", status, http.StatusText(status), text)
 	case err != nil:
-		return fmt.Errorf("decode the response: %w", err)
-	case answer.Data.ResultType != result.Type():
-		return errResultType
+		return nil, fmt.Errorf("decode the response: %w", err)
+	case answer.Data.ResultType != model.ValMatrix:
+		return nil, errResultType
 	}
 
 	a.recordPartial(&answer)
-	return json.Unmarshal(answer.Data.Result, result)
+	var matrix model.Matrix
+	err = json.Unmarshal(answer.Data.Result, &matrix)
+	return matrix, err
 }
 
 // send returns the status and the body of the response. Some proxies allow only GET, so it falls back to that.
-func (a *compatClient) send(ctx context.Context, method, endpoint string, form url.Values) (int, []byte, error) {
-	target, content := a.reader.url.JoinPath("api/v1", endpoint), form.Encode()
+func (a *compatClient) send(ctx context.Context, method string, form url.Values) (int, []byte, error) {
+	target, content := a.reader.url.JoinPath("api/v1/query_range"), form.Encode()
 	if method == http.MethodGet {
 		target.RawQuery, content = content, ""
 	}
@@ -115,7 +128,7 @@ func (a *compatClient) send(ctx context.Context, method, endpoint string, form u
 
 	rejectsMethod := slices.Contains([]int{http.StatusForbidden, http.StatusMethodNotAllowed, http.StatusNotImplemented}, resp.StatusCode)
 	if rejectsMethod && method == http.MethodPost {
-		return a.send(ctx, http.MethodGet, endpoint, form)
+		return a.send(ctx, http.MethodGet, form)
 	}
 	body, err := io.ReadAll(resp.Body)
 	return resp.StatusCode, body, err

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"regexp"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -25,16 +26,13 @@ func replay(t *testing.T, answer func(r *http.Request) (code int, before, after 
 	t.Helper()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		code, before, after, found := answer(r)
-		kind, result := "vector", ""
-		if strings.HasSuffix(r.URL.Path, "query_range") {
-			kind = "matrix"
-		}
-		if found && kind == "matrix" {
+		result := ""
+		if found {
 			result = fmt.Sprintf(`{"metric":{},"values":[[%s,"1"]]}`, r.FormValue("end"))
 		}
 		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(code)
-		_, _ = fmt.Fprintf(w, `{"status":"success",%s"data":{"resultType":%q,"result":[%s]}%s}`, before, kind, result, after)
+		_, _ = fmt.Fprintf(w, `{"status":"success",%s"data":{"resultType":"matrix","result":[%s]}%s}`, before, result, after)
 	}))
 	t.Cleanup(server.Close)
 	log := &bytes.Buffer{}
@@ -91,7 +89,7 @@ func TestReaderUsesDownsampledThanosData(t *testing.T) {
 		reader, _ := replay(t, func(r *http.Request) (int, string, string, bool) {
 			resolution, _ := model.ParseDuration(r.FormValue("max_source_resolution"))
 			step, _ := model.ParseDuration(r.FormValue("step") + "s")
-			if resolution > 0 && strings.HasSuffix(r.URL.Path, "query_range") && time.Duration(step) < 2*time.Duration(resolution) {
+			if resolution > 0 && time.Duration(step) < 2*time.Duration(resolution) {
 				narrow.Add(1)
 			}
 			return 200, "", "", time.Duration(resolution) >= tt.has
@@ -129,5 +127,30 @@ func TestReaderStopsSendingRejectedParameter(t *testing.T) {
 	}
 	if rejected.Load() != 1 {
 		t.Errorf("%d requests rejected", rejected.Load())
+	}
+}
+
+// TestReaderSuitsGrafanaCloud tests a gateway that limits windows to 32 days, and explains its refusals in plain text.
+func TestReaderSuitsGrafanaCloud(t *testing.T) {
+	t.Parallel()
+	const day = 24 * time.Hour
+	window := regexp.MustCompile(`\[(\w+)[]:]`)
+	reader, _ := replay(t, func(r *http.Request) (int, string, string, bool) {
+		for _, match := range window.FindAllStringSubmatch(r.FormValue("query"), -1) {
+			if length, _ := model.ParseDuration(match[1]); time.Duration(length) > 32*day {
+				return http.StatusUnprocessableEntity, "the window is too long", "", false
+			}
+		}
+		return http.StatusOK, "", "", true
+	})
+
+	year := store.Span{Cluster: "east", From: time.Now().AddDate(-1, 0, 0), To: time.Now(), Most: 600}
+	if past, err := reader.Past(t.Context(), year); err != nil || len(past.Rows) == 0 {
+		t.Errorf("%d rows, err %v", len(past.Rows), err)
+	}
+
+	year.Step = 40 * day
+	if _, err := reader.Past(t.Context(), year); err == nil || !strings.Contains(err.Error(), "the window is too long") {
+		t.Errorf("the error lacks the reason: %v", err)
 	}
 }

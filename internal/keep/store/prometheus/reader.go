@@ -208,7 +208,7 @@ func (r *Reader) Past(ctx context.Context, s store.Span) (store.Past, error) {
 
 func (r *Reader) read(ctx context.Context, s store.Span, step time.Duration) (store.Past, error) {
 	s = s.InWholeSteps(step)
-	past := store.Past{Source: "prometheus", Step: step, Until: s.From}
+	past := store.Past{Source: "prometheus", Step: step, Aggregated: true, Until: s.From}
 
 	server, selector := &compatClient{reader: r, resolution: step / 2}, r.naming.Selector(s.Cluster)
 	ids, err := queryMemberIDs(ctx, server, selector, s, &past)
@@ -219,12 +219,7 @@ func (r *Reader) read(ctx context.Context, s store.Span, step time.Duration) (st
 	var mu sync.Mutex // guards rows and errs
 	rows, errs := map[rowKey]*store.Row{}, []error(nil)
 	fetch := func(metric store.Metric, name string) {
-		// Prometheus timestamps each value with the end of its step.
-		var matrix model.Matrix
-		err := server.query(ctx, "query_range", url.Values{
-			"query": {buildQuery(metric, name, selector, s, step)},
-			"start": {unixTime(s.From.Add(step))}, "end": {unixTime(s.To)}, "step": {fmt.Sprint(int64(step.Seconds()))},
-		}, &matrix)
+		matrix, err := server.query(ctx, buildQuery(metric, name, selector, s, step), s, step)
 
 		mu.Lock()
 		defer mu.Unlock()
@@ -262,8 +257,6 @@ func (r *Reader) read(ctx context.Context, s store.Span, step time.Duration) (st
 	return past, nil
 }
 
-func unixTime(t time.Time) string { return strconv.FormatInt(t.Unix(), 10) }
-
 // rowKey identifies a row in the result.
 type rowKey struct {
 	at     int64 // Unix time
@@ -298,22 +291,21 @@ func sortedRows(rows map[rowKey]*store.Row) []store.Row {
 // queryMemberIDs returns the IDs of all members that the cluster had during the span, keyed by label. It also sets
 // past.Labels.
 func queryMemberIDs(ctx context.Context, server *compatClient, selector string, s store.Span, past *store.Past) (map[string]cluster.ID, error) {
-	length := model.Duration(s.To.Sub(s.From))
+	// One window for the whole span would exceed Grafana Cloud's limit of 32 days.
 	const info = "group by (member, member_id) (last_over_time(etcd_monitor_member_info%s[%s] offset 1ms))"
-	var vector model.Vector
-	err := server.query(ctx, "query", url.Values{"query": {fmt.Sprintf(info, selector, length)}, "time": {unixTime(s.To)}}, &vector)
+	matrix, err := server.query(ctx, fmt.Sprintf(info, selector, model.Duration(past.Step)), s, past.Step)
 	if err != nil {
 		return nil, err
 	}
 
 	ids := map[string]cluster.ID{}
 	past.Labels = map[cluster.ID]string{}
-	for _, sample := range vector {
-		id, err := strconv.ParseUint(string(sample.Metric["member_id"]), 16, 64)
+	for _, series := range matrix {
+		id, err := strconv.ParseUint(string(series.Metric["member_id"]), 16, 64)
 		if err != nil || id == 0 {
 			continue
 		}
-		label := string(sample.Metric["member"])
+		label := string(series.Metric["member"])
 		ids[label], past.Labels[cluster.ID(id)] = cluster.ID(id), label
 	}
 	return ids, nil

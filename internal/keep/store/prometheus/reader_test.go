@@ -195,11 +195,7 @@ func TestTokenFileIsRereadForEachRequest(t *testing.T) {
 			return
 		}
 		w.Header().Set("Content-Type", "application/json")
-		kind := "vector"
-		if strings.HasSuffix(r.URL.Path, "query_range") {
-			kind = "matrix"
-		}
-		fmt.Fprintf(w, `{"status":"success","data":{"resultType":%q,"result":[]}}`, kind)
+		fmt.Fprint(w, `{"status":"success","data":{"resultType":"matrix","result":[]}}`)
 	}))
 	defer server.Close()
 	reader, err := New(config.Prometheus{URL: server.URL, TokenFile: token, Tenant: "team"}, nil, slog.New(slog.DiscardHandler))

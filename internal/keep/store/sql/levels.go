@@ -45,7 +45,11 @@ func levelsOf(steps []time.Duration, keep time.Duration) []rollupLevel {
 
 func seconds(d time.Duration) int64 { return int64(d / time.Second) }
 
-// stepStart returns the start of the step that contains at.
+// fitsSteps reports whether the level's rows begin where those of [store.StepStart] do. That is so if its step
+// divides two days, but not for a week.
+func (l *rollupLevel) fitsSteps() bool { return stepStart(0, l.step) == 0 }
+
+// stepStart returns the start of the rollup that contains at. In databases and exports, they count from the year 1.
 func stepStart(at, step int64) int64 {
 	if step <= 0 {
 		return at

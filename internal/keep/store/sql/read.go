@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -85,13 +86,16 @@ func (h *History) Past(ctx context.Context, s store.Span) (store.Past, error) {
 	}
 	step = stepFor(plan, &h.levels[i], step)
 	past.Step = step
+	if slices.ContainsFunc(plan, func(part segment) bool { return !part.level.fitsSteps() }) {
+		past.Offset = time.Duration(stepStart(0, seconds(step))) * time.Second
+	}
 
 	for _, part := range plan {
 		last := int64(-1)
 		err := readRows(ctx, h.db, part.level, ids, part.from, part.to, s.Aggregate == store.P95, func(id int64, r *store.Row) {
 			r.Member = members[id]
 			last = max(last, r.At.Unix())
-			past.Rows = store.Add(past.Rows, *r, step)
+			past.Add(*r)
 		})
 		if err != nil {
 			return store.Past{}, err
@@ -101,7 +105,7 @@ func (h *History) Past(ctx context.Context, s store.Span) (store.Past, error) {
 		}
 	}
 
-	past.Rows = store.Merge(past.Rows, time.Time{}, step)
+	past.Rows = store.Merge(past.Rows, time.Unix(0, 0).Add(past.Offset), step)
 	return past, nil
 }
 
@@ -121,7 +125,7 @@ func chooseLevel(levels []rollupLevel, s store.Span, now time.Time) (int, time.D
 	}
 	best := 0
 	for i, l := range levels {
-		if l.step > 0 && (s.Step > 0 && l.step <= want && want%l.step == 0 || s.Step <= 0 && l.step <= 4*want) {
+		if l.step > 0 && l.fitsSteps() && (s.Step > 0 && l.step <= want && want%l.step == 0 || s.Step <= 0 && l.step <= 4*want) {
 			best = i
 		}
 	}

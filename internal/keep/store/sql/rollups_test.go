@@ -121,6 +121,31 @@ func TestHistorySurvivesReturnToDefaultRollups(t *testing.T) {
 	moveBetweenRollups(t, fileWith(t, 5*time.Minute, 2*time.Hour), fileWith(t, rollupSettings[0]...))
 }
 
+// Weeks begin on Thursday, as 1970 did. Stored weeks begin on Monday, and keep their time if nothing finer exists.
+func TestStepsOfAWeekContainTheirPoints(t *testing.T) {
+	t.Parallel()
+	const week = 7 * oneDay
+	for weekday, rollups := range map[time.Weekday][]time.Duration{time.Thursday: {time.Hour, week}, time.Monday: {week}} {
+		for day := range 7 {
+			h, now := open(t, fileWith(t, rollups...)), time.Now()
+			age := 20*oneDay + time.Duration(day)*oneDay
+			writeSamples(t, h, "east", now, age)
+			maintain(t, h)
+
+			past, err := h.Past(t.Context(), store.Span{Cluster: "east", From: now.Add(-60 * oneDay), To: now, Step: week})
+			ok(t, err)
+			past.Include(nil)
+			if len(past.Rows) == 0 {
+				t.Fatalf("%v: no rows", rollups)
+			}
+			start, at := past.Rows[0].At.UTC(), now.Add(-age)
+			if start.Weekday() != weekday || at.Before(start) || at.Sub(start) >= week {
+				t.Errorf("%v: the point of %v is in the week from %v", rollups, at, start)
+			}
+		}
+	}
+}
+
 // moveBetweenRollups gives a history the target's rollups, both in place and by importing it.
 func moveBetweenRollups(t *testing.T, source, target config.Storage) {
 	t.Helper()

@@ -315,7 +315,7 @@ func (p *pages) withArchived(ctx context.Context, name string, span window, poin
 		return points, false
 	}
 
-	past, err := p.Archive.Past(ctx, store.Span{Cluster: name, From: span.From, To: span.To, Most: maxChartPoints})
+	past, err := store.ReadWithoutGaps(ctx, p.Archive, store.Span{Cluster: name, From: span.From, To: span.To, Most: maxChartPoints}, points)
 	if err != nil {
 		p.Logger.Warn("cannot read the history from the storage, charts show only what is in memory", "cluster", name, "err", err)
 		return points, true
