@@ -2,6 +2,7 @@ package api
 
 import (
 	"cmp"
+	"maps"
 	"math"
 	"time"
 
@@ -28,7 +29,8 @@ type metricSpec struct {
 	name       string
 	combine    func(a, b float64) float64 // combines the values of two members
 	whyUnknown string                     // the reason that is given if the value is unknown
-	votersOnly bool                       // learners reject the requests that it measures
+	probed     bool                       // learners reject the probes, and slow ones still count when a member is down
+	everyVoter bool                       // the cluster's value is unknown while a voter is down
 	value      func(s *memberData) cluster.Opt[float64]
 }
 
@@ -40,6 +42,7 @@ const (
 	reasonTooFewSamples   = "there are too few samples so far, or these requests are failing"
 	reasonNoDiskSamples   = "the member's own metrics are not collected, or have too few samples so far"
 	reasonNoWriteSamples  = "the write probe is disabled (--probe.write), is failing, or has too few samples so far"
+	reasonDown            = "the member is not responding"
 	reasonNotReported     = "the member does not report it"
 	reasonQuotaUnknown    = "the quota is unknown"
 	reasonShortHistory    = "less than a minute of history"
@@ -59,12 +62,12 @@ var currentMetrics = []metricSpec{
 		}
 		return cluster.Known(failures / requests)
 	}},
-	{name: "read_latency_p50", combine: math.Max, whyUnknown: reasonTooFewSamples, votersOnly: true, value: probeLatency(observe.OpReadLinearizable, 0.5)},
-	{name: "read_latency_p95", combine: math.Max, whyUnknown: reasonTooFewSamples, votersOnly: true, value: probeLatency(observe.OpReadLinearizable, 0.95)},
-	{name: "read_latency_p99", combine: math.Max, whyUnknown: reasonTooFewSamples, votersOnly: true, value: probeLatency(observe.OpReadLinearizable, 0.99)},
-	{name: "write_latency_p50", combine: math.Max, whyUnknown: reasonNoWriteSamples, votersOnly: true, value: probeLatency(observe.OpWrite, 0.5)},
-	{name: "write_latency_p95", combine: math.Max, whyUnknown: reasonNoWriteSamples, votersOnly: true, value: probeLatency(observe.OpWrite, 0.95)},
-	{name: "write_latency_p99", combine: math.Max, whyUnknown: reasonNoWriteSamples, votersOnly: true, value: probeLatency(observe.OpWrite, 0.99)},
+	{name: "read_latency_p50", combine: math.Max, whyUnknown: reasonTooFewSamples, probed: true, value: probeLatency(observe.OpReadLinearizable, 0.5)},
+	{name: "read_latency_p95", combine: math.Max, whyUnknown: reasonTooFewSamples, probed: true, value: probeLatency(observe.OpReadLinearizable, 0.95)},
+	{name: "read_latency_p99", combine: math.Max, whyUnknown: reasonTooFewSamples, probed: true, value: probeLatency(observe.OpReadLinearizable, 0.99)},
+	{name: "write_latency_p50", combine: math.Max, whyUnknown: reasonNoWriteSamples, probed: true, value: probeLatency(observe.OpWrite, 0.5)},
+	{name: "write_latency_p95", combine: math.Max, whyUnknown: reasonNoWriteSamples, probed: true, value: probeLatency(observe.OpWrite, 0.95)},
+	{name: "write_latency_p99", combine: math.Max, whyUnknown: reasonNoWriteSamples, probed: true, value: probeLatency(observe.OpWrite, 0.99)},
 	{name: "db_size", combine: math.Max, whyUnknown: reasonNotReported, value: func(s *memberData) cluster.Opt[float64] {
 		return asFloat(s.status.DBSize)
 	}},
@@ -108,16 +111,16 @@ var currentMetrics = []metricSpec{
 	{name: "watcher_count", combine: add, whyUnknown: reasonNoMetrics, value: digestValue(cluster.DigestWatchers)},
 	{name: "slow_watcher_count", combine: add, whyUnknown: reasonNoMetrics, value: digestValue(cluster.DigestSlowWatchers)},
 	{name: "pending_events", combine: add, whyUnknown: reasonNoMetrics, value: digestValue(cluster.DigestPendingEvents)},
-	{name: "fsync_duration_p95", combine: math.Max, whyUnknown: reasonNoDiskSamples, value: func(s *memberData) cluster.Opt[float64] {
+	{name: "fsync_duration_p95", combine: math.Max, whyUnknown: reasonNoDiskSamples, everyVoter: true, value: func(s *memberData) cluster.Opt[float64] {
 		return inMilliseconds(s.disk.WALFsyncP95)
 	}},
-	{name: "fsync_duration_p99", combine: math.Max, whyUnknown: reasonNoDiskSamples, value: func(s *memberData) cluster.Opt[float64] {
+	{name: "fsync_duration_p99", combine: math.Max, whyUnknown: reasonNoDiskSamples, everyVoter: true, value: func(s *memberData) cluster.Opt[float64] {
 		return inMilliseconds(s.disk.WALFsync)
 	}},
-	{name: "commit_duration_p95", combine: math.Max, whyUnknown: reasonNoDiskSamples, value: func(s *memberData) cluster.Opt[float64] {
+	{name: "commit_duration_p95", combine: math.Max, whyUnknown: reasonNoDiskSamples, everyVoter: true, value: func(s *memberData) cluster.Opt[float64] {
 		return inMilliseconds(s.disk.BackendCommitP95)
 	}},
-	{name: "commit_duration_p99", combine: math.Max, whyUnknown: reasonNoDiskSamples, value: func(s *memberData) cluster.Opt[float64] {
+	{name: "commit_duration_p99", combine: math.Max, whyUnknown: reasonNoDiskSamples, everyVoter: true, value: func(s *memberData) cluster.Opt[float64] {
 		return inMilliseconds(s.disk.BackendCommit)
 	}},
 }
@@ -151,23 +154,25 @@ func asFloat(o cluster.Opt[int64]) cluster.Opt[float64] {
 // valueFor returns a member's value, and the reason to give if it is unknown.
 func (f metricSpec) valueFor(s *memberData) (value cluster.Opt[float64], why string) {
 	switch {
+	case cluster.IsFalse(s.Up) && f.probed: // Without them, the slowest member's death would improve the cluster.
+		return f.value(s), reasonDown
 	case cluster.IsFalse(s.Up): // Any remaining values are stale.
-		return value, "the member is not responding"
-	case s.Learner && f.votersOnly:
+		return value, reasonDown
+	case s.Learner && f.probed:
 		return value, "a learner does not serve these requests"
 	}
 	return f.value(s), f.whyUnknown
 }
 
 // requiresMember reports whether the cluster-wide value is unknown if member m's value is missing. Members that are
-// down are ignored. A learner, or a member whose state is unknown, is required only for sums, which would be
+// down are usually ignored. A learner, or a member whose state is unknown, is required only for sums, which would be
 // too low without it.
 func (f metricSpec) requiresMember(m *cluster.Member) bool {
 	isSum := f.combine(1, 1) > 1
 	if m.Learner && !isSum {
 		return false
 	}
-	return m.Up.Or(isSum && m.Started)
+	return m.Up.Or(isSum && m.Started) || f.everyVoter && m.Started
 }
 
 // serveCurrentMetrics returns the current metrics. As in /metrics, some values come from earlier observation rounds.
@@ -199,7 +204,7 @@ func (a *api) serveCurrentMetrics(_ *apiRequest, view *fleet.View) (any, error) 
 			case ok:
 				totals[f.name] = value
 			case f.requiresMember(&v.Members[i]):
-				missing[f.name] = "unknown for " + s.Label + ": " + f.whyUnknown
+				missing[f.name] = "unknown for " + s.Label + ": " + why
 			}
 		}
 		line["unavailable"] = g
@@ -262,6 +267,14 @@ func latencyWindowOf(view *fleet.View, op, why string) latencyWindow {
 		}
 	}
 
+	// A member that lacks a quantile may be the slowest.
+	for _, l := range view.Latency {
+		maps.DeleteFunc(quantiles, func(q float64, highest cluster.Opt[float64]) bool {
+			_, known := l.Quantiles[q]
+			return l.Op == op && !known && l.Max > highest.Or(0)
+		})
+	}
+
 	g := &w.Unavailable
 	w.P50 = nullable(g, "p50", inMilliseconds(quantiles[0.5]), why)
 	w.P95 = nullable(g, "p95", inMilliseconds(quantiles[0.95]), why)
@@ -277,7 +290,7 @@ func (a *api) latencies(_ *apiRequest, view *fleet.View) (any, error) {
 	unavailable := unknownFields{}
 	for i := range view.Verdict.Members {
 		s := memberDataOf(view, &view.Verdict.Members[i])
-		network[s.Label] = nullable(&unavailable, "network_latency."+s.Label, s.rtt, "the member is not responding")
+		network[s.Label] = nullable(&unavailable, "network_latency."+s.Label, s.rtt, reasonDown)
 	}
 	return struct {
 		Cluster      string                    `json:"cluster"`

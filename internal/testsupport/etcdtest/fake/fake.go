@@ -17,6 +17,7 @@
 package fake
 
 import (
+	"cmp"
 	"crypto/tls"
 	"fmt"
 	"slices"
@@ -128,16 +129,28 @@ func (c *Cluster) List(members ...*pb.Member) {
 func (c *Cluster) SetMetricsText(text string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.metricsParts = [2]string{text}
-	if at := serverID.FindStringIndex(text); at != nil {
-		c.metricsParts = [2]string{text[:at[0]], text[at[1]:]}
-	}
+	c.metricsParts = splitAroundID(text)
 }
 
-func (c *Cluster) metricsAroundID() (before, after string) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.metricsParts[0], c.metricsParts[1]
+// SetMetricsText gives this member metrics that differ from those of the cluster.
+func (s *Server) SetMetricsText(text string) {
+	s.cluster.mu.Lock()
+	defer s.cluster.mu.Unlock()
+	s.metricsParts = splitAroundID(text)
+}
+
+func splitAroundID(text string) [2]string {
+	if at := serverID.FindStringIndex(text); at != nil {
+		return [2]string{text[:at[0]], text[at[1]:]}
+	}
+	return [2]string{text}
+}
+
+func (s *Server) metricsAroundID() (before, after string) {
+	s.cluster.mu.Lock()
+	defer s.cluster.mu.Unlock()
+	parts := cmp.Or(s.metricsParts, s.cluster.metricsParts)
+	return parts[0], parts[1]
 }
 
 // Calls returns how often the members were called, by service and method, such

@@ -70,6 +70,7 @@ type Server struct {
 	port    *port
 
 	condition    condition // guarded by the cluster's mu
+	metricsParts [2]string // likewise; empty if it serves the cluster's
 	replacements atomic.Uint64
 
 	mu            sync.Mutex // guards the fields below
@@ -126,7 +127,7 @@ func (s *Server) metrics(w http.ResponseWriter, r *http.Request) {
 		prepare(r.Context())
 	}
 
-	before, after := s.cluster.metricsAroundID()
+	before, after := s.metricsAroundID()
 	if peers := s.cluster.peerMetrics(s); peers != "" {
 		before, after = peers, ""
 	}
