@@ -115,10 +115,24 @@ groups:
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
       # The configured limit, independent of the objective.
-      - alert: EtcdGRPCErrorBudgetBurn
+      - record: etcd_monitor:grpc_errors_high
         expr: >-
           etcd_monitor:grpc_errors:ratio5m > on (cluster) etcd_monitor:threshold{name="max_error_ratio"}
           and on (cluster) etcd_monitor:grpc_requests:rate5m > 1
+      # A fault can exceed a very low limit without counting as ongoing.
+      - record: etcd_monitor:grpc_errors_high:ongoing
+        expr: >-
+          etcd_monitor:grpc_errors:ongoing and on (cluster) etcd_monitor:grpc_errors_high
+          and on (cluster) etcd_monitor:threshold{name="max_error_ratio"} > 7.2 * 0.001
+      - alert: EtcdGRPCErrorBudgetBurn
+        expr: |-
+          etcd_monitor:grpc_errors_high
+          # A single episode ended before the alert was due.
+          unless on (cluster) (
+            etcd_monitor:grpc_errors_high:ongoing == 0 and etcd_monitor:grpc_errors_high:ongoing offset 5m
+            and resets(etcd_monitor:grpc_errors_high:ongoing[15m]) == 1
+            and sum_over_time(etcd_monitor:grpc_errors_high:ongoing[15m]) <= count_over_time(etcd_monitor:grpc_errors_high:ongoing[5m])
+          )
         for: 5m
         labels: {severity: warning, origin: exporter, kind: grpc_error_budget_burn, type: errors}
         annotations:

@@ -2,7 +2,6 @@ package faulttest
 
 import (
 	"encoding/json"
-	"flag"
 	"fmt"
 	"maps"
 	"os"
@@ -19,10 +18,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-var lateWarnings = flag.Bool("late-warnings", false, "also report the warnings that start long after the repair")
-
 const (
-	// latestStart is how long after a repair a page may still start.
+	// latestStart is how long after a repair an alert may still start.
 	latestStart = 2 * time.Minute
 	// recommendedEvaluation is the interval that the manual recommends.
 	recommendedEvaluation = 10 * time.Second
@@ -61,9 +58,10 @@ func TestNoPageStartsLongAfterRepair(t *testing.T) {
 				in.Past = min(in.Past, pagesPast)
 				in.endAt(repaired.Add(watchedAfterRepair))
 
-				// Few alerts start after the repair at all, and a coarse replay shows that at a sixth of the cost.
+				// Few pages start after the repair at all. A coarse replay shows that at a sixth of the cost, and is
+				// enough for warnings.
 				fired := in.firing(t, files)
-				if startsAfter(fired, repaired.Sub(epoch)) && !*lateWarnings {
+				if pageStartsAfter(fired, repaired.Sub(epoch)) {
 					in.Evaluation = recommendedEvaluation
 					fired = in.firing(t, files)
 				}
@@ -73,9 +71,13 @@ func TestNoPageStartsLongAfterRepair(t *testing.T) {
 	}
 }
 
-func startsAfter(fired firings, repaired time.Duration) bool {
-	spans := slices.Concat(slices.Collect(maps.Values(fired))...)
-	return slices.ContainsFunc(spans, func(s span) bool { return s.From > repaired })
+func pageStartsAfter(fired firings, repaired time.Duration) bool {
+	for key, spans := range fired {
+		if strings.Contains(key, "/critical ") && slices.ContainsFunc(spans, func(s span) bool { return s.From > repaired }) {
+			return true
+		}
+	}
+	return false
 }
 
 func checkNoneStartsLate(t *testing.T, fired firings, repaired time.Duration) {
@@ -129,11 +131,10 @@ func readRuleGroups(t *testing.T, files ...string) []ruleGroup {
 
 // mustBePrompt reports whether a rule is an alert that may not start long after the repair.
 func mustBePrompt(rule map[string]any) bool {
-	if rule["alert"] == nil {
-		return false
-	}
 	labels, _ := rule["labels"].(map[string]any)
-	return labels["severity"] == "critical" || labels["kind"] == "proposals_failing" || *lateWarnings
+	// Invented faults lack most metrics, also after their repair.
+	kind, _ := labels["kind"].(string)
+	return rule["alert"] != nil && labels["severity"] != "none" && !strings.HasSuffix(kind, "metrics_missing")
 }
 
 var recordedName = regexp.MustCompile(`etcd_\w+:[\w:]+`)
