@@ -7,12 +7,11 @@ import "github.com/prometheus/client_golang/prometheus"
 // twice the previous one, which limits the error in percentiles.
 var probeBuckets = []float64{0.0005, 0.001, 0.002, 0.0025, 0.005, 0.01, 0.02, 0.025, 0.05, 0.1, 0.2, 0.25, 0.5, 1, 2, 2.5, 5}
 
-// newLatencyHistogram returns a histogram for latencies in seconds. It has both native buckets and the
-// given classic buckets.
-func newLatencyHistogram(f *family, classic []float64) prometheus.Histogram {
+// newLatencyHistogram returns a histogram for the probes' latencies in seconds, with native and classic buckets.
+func newLatencyHistogram() prometheus.Histogram {
 	return prometheus.NewHistogram(prometheus.HistogramOpts{
-		Name:    f.name,
-		Buckets: classic,
+		Name:    probeDuration.name,
+		Buckets: probeBuckets,
 		// This gives four buckets per doubling, which keeps the quantile error below 10 %. No bucket limit
 		// is needed, because a hundred buckets span a microsecond to half a minute.
 		NativeHistogramBucketFactor: 1.2,

@@ -16,20 +16,13 @@ import (
 
 var (
 	probeDuration = histogram("etcd_monitor_probe_duration_seconds",
-		"Latency of answered probes through the member, measured from their scheduled start, as both a classic and a native histogram. "+
+		"Latency of probes through the member, measured from their scheduled start, as both a classic and a native histogram. "+
+			"A probe that timed out counts with the time that it waited. "+
 			"The op label is read_linearizable (confirmed by a quorum), read_serializable (served by the member alone) or write.",
 		"cluster", "member", "op")
-	// Unlike probeDuration, this histogram includes probes that timed out. A PromQL query can add the number of
-	// timeouts to classic buckets, but it cannot add them to a native histogram.
-	probeWait = histogram("etcd_monitor_probe_wait_seconds",
-		"Latency of probes that were answered or timed out, as a native histogram without classic buckets.", "cluster", "member", "op")
-	// This counter duplicates the count of probeDuration. Reading the count of a native histogram requires a
-	// function that VictoriaMetrics lacks, and vmalert rejects any rule file that uses it.
-	probesAnswered = counter("etcd_monitor_probes_answered_total",
-		"Probes that succeeded: the count of etcd_monitor_probe_duration_seconds.", "cluster", "member", "op")
-	probeErrors = counter("etcd_monitor_probe_errors_total",
-		"Failed probes, by reason. They are not included in etcd_monitor_probe_duration_seconds, "+
-			"so add the timeouts to its last bucket when calculating a percentile.", "cluster", "member", "op", "reason")
+	probesAnswered = counter("etcd_monitor_probes_answered_total", "Probes that succeeded.", "cluster", "member", "op")
+	probeErrors    = counter("etcd_monitor_probe_errors_total",
+		"Failed probes, by reason. Only the timeouts are also in etcd_monitor_probe_duration_seconds.", "cluster", "member", "op", "reason")
 	probeLatency = &family{
 		name: "etcd_monitor_probe_latency_seconds",
 		help: "Latency of probes. For a probe that timed out, the time spent waiting is used. " +
@@ -41,7 +34,7 @@ var (
 	}
 )
 
-var probeFamilies = []*family{probeDuration, probeWait, probesAnswered, probeErrors, probeLatency}
+var probeFamilies = []*family{probeDuration, probesAnswered, probeErrors, probeLatency}
 
 func collectProbes(s *sink, view *fleet.View) {
 	if s.probes != nil {
@@ -63,8 +56,9 @@ type probeKey struct{ member, op string }
 
 // probeStats holds the probe results for one member and operation.
 type probeStats struct {
-	latency, wait prometheus.Histogram // nil before the first response or timeout
-	errors        map[cluster.Reason]uint64
+	latency  prometheus.Histogram // nil before the first response or timeout
+	answered uint64
+	errors   map[cluster.Reason]uint64
 }
 
 // NewProbes returns an empty Probes.
@@ -88,16 +82,15 @@ func (p *Probes) probeStats(clusterName, member, op string) *probeStats {
 	return stats
 }
 
-// observeWait records a probe that was answered or timed out.
-func (s *probeStats) observeWait(waited time.Duration) {
+// observe records a probe that was answered or timed out.
+func (s *probeStats) observe(waited time.Duration) {
 	if s.latency == nil {
-		s.latency = newLatencyHistogram(probeDuration, probeBuckets)
-		s.wait = newLatencyHistogram(probeWait, nil)
+		s.latency = newLatencyHistogram()
 		// Initialise the counter for timeouts, the most likely error. If the series did not start at 0, rate()
 		// would miss the first timeout.
 		s.errors[cluster.ReasonTimeout] += 0
 	}
-	s.wait.Observe(waited.Seconds())
+	s.latency.Observe(waited.Seconds())
 }
 
 // Observe records the latency of a probe that was answered.
@@ -105,8 +98,8 @@ func (p *Probes) Observe(clusterName, member, op string, took time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if stats := p.probeStats(clusterName, member, op); stats != nil {
-		stats.observeWait(took)
-		stats.latency.Observe(took.Seconds())
+		stats.observe(took)
+		stats.answered++
 	}
 }
 
@@ -115,7 +108,7 @@ func (p *Probes) TimeOut(clusterName, member, op string, waited time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if stats := p.probeStats(clusterName, member, op); stats != nil {
-		stats.observeWait(waited)
+		stats.observe(waited)
 		stats.errors[cluster.ReasonTimeout]++
 	}
 }
@@ -160,13 +153,9 @@ func (p *Probes) collect(s *sink, clusterName string, windows []fleet.Latency) {
 		m := &dto.Metric{}
 		_ = stats.latency.Write(m) // A histogram never returns an error.
 		s.put(probeDuration, m, []string{k.member, k.op})
-		s.add(probesAnswered, float64(m.GetHistogram().GetSampleCount()), k.member, k.op)
+		s.add(probesAnswered, float64(stats.answered), k.member, k.op)
 
-		wait := &dto.Metric{}
-		_ = stats.wait.Write(wait)
-		s.put(probeWait, wait, []string{k.member, k.op})
-
-		totals := wait.GetHistogram()
+		totals := m.GetHistogram()
 		s.summary(probeLatency, totals.GetSampleCount(), totals.GetSampleSum(), k.quantilesIn(windows), k.member, k.op)
 	}
 }

@@ -25,8 +25,6 @@ func TestProbeMetricsAreRecordedAndDeleted(t *testing.T) {
 		"answered prod m1 read_linearizable":       2,
 		"errors prod m1 read_linearizable timeout": 0, // starts at 0, so that rate() sees the first error
 		"errors prod m1 read_linearizable refused": 2,
-		"wait prod m1 read_linearizable":           2,
-		"wait prod m2 write":                       1,
 		"duration prod m2 write":                   1,
 		"answered prod m2 write":                   1,
 		"errors prod m2 write timeout":             0,
@@ -58,13 +56,12 @@ func TestProbeMetricsAreRecordedAndDeleted(t *testing.T) {
 	want["duration prod m1 read_linearizable"] = 1
 	want["answered prod m1 read_linearizable"] = 1
 	want["errors prod m1 read_linearizable timeout"] = 0
-	want["wait prod m1 read_linearizable"] = 1
 	compare("observed again")
 
-	// The rules add the errors to the count of the durations, which must not include them.
+	// A timeout has a latency, but no answer.
 	p.TimeOut("prod", "m2", "write", 5*time.Second)
 	want["errors prod m2 write timeout"] = 1
-	want["wait prod m2 write"] = 2
+	want["duration prod m2 write"] = 2
 	compare("timed out")
 }
 
@@ -76,11 +73,11 @@ func probesOf(t *testing.T, p *Probes) map[string]float64 {
 		s.cluster = newClusterLabels(promql.Site{}, name, nil)
 		p.collect(s, name, nil)
 	}
-	delete(s.families, probeLatency) // It repeats the count of the waits.
+	delete(s.families, probeLatency) // It repeats the count of the durations.
 
 	got := map[string]float64{}
 	for _, f := range s.sortedFamilies() {
-		kind := map[string]string{probeDuration.name: "duration", probeWait.name: "wait", probesAnswered.name: "answered", probeErrors.name: "errors"}[f.GetName()]
+		kind := map[string]string{probeDuration.name: "duration", probesAnswered.name: "answered", probeErrors.name: "errors"}[f.GetName()]
 		for _, m := range f.GetMetric() {
 			n := m.GetCounter().GetValue() + float64(m.GetHistogram().GetSampleCount())
 			got[strings.Join(append([]string{kind}, labelValues(m)...), " ")] = n

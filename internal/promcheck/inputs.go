@@ -49,10 +49,6 @@ type inputException struct {
 // and is tracked as a separate input metric.
 const memoryLimitSelector = `etcd_monitor_threshold{name="memory_bytes"}`
 
-// probeDurationMetric is the probe latency histogram. A series with exactly this name exists only if Prometheus
-// stores native histograms.
-const probeDurationMetric = "etcd_monitor_probe_duration_seconds"
-
 // writeHistograms is the prerequisite for etcd to measure how long its clients' writes take.
 const writeHistograms = "etcd 3.7, or --metrics=extensive"
 
@@ -74,12 +70,6 @@ var inputExceptions = []inputException{
 		prerequisite: "etcd 3.6", applies: (*scrapedCluster).mayBeOlderThanV36,
 	},
 	{prefixes: "etcd_monitor_member_advertised_reachable", prerequisite: "member discovery"},
-	{
-		prefixes: "etcd_monitor_probe_wait_seconds", prerequisite: "native histograms",
-		applies: func(c *scrapedCluster) bool {
-			return !c.has(probeDurationMetric) || c.has(probeDurationMetric+"_bucket")
-		},
-	},
 	{prefixes: "etcd_monitor_member_db_seconds_to_quota", prerequisite: "a minute of history"},
 	{prefixes: "etcd_monitor_member_wal_fsync_p99_ etcd_monitor_member_backend_commit_p99_", prerequisite: "recent writes"},
 	{prefixes: "etcd_monitor_cluster_hash_", prerequisite: "the hash collector"},

@@ -282,12 +282,8 @@ func TestJudgeSeries(t *testing.T) {
 			change: func(f *facts) { f.drop(ofExporter, "etcd_monitor_snapshot") },
 		},
 		{
-			name:   "classic histograms of a new exporter",
-			change: func(f *facts) { f.drop(ofExporter, "etcd_monitor_probe_wait", "etcd_monitor_member_db_seconds") },
-		},
-		{
-			name: "native histograms without the timeouts", codes: "series_missing", says: "etcd_monitor_probe_wait_seconds",
-			change: func(f *facts) { f.drop(ofExporter, "etcd_monitor_probe_wait", probeDurationMetric+"_bucket") },
+			name:   "a new exporter",
+			change: func(f *facts) { f.drop(ofExporter, "etcd_monitor_member_db_seconds") },
 		},
 		{
 			name: "no alarm yet", says: "exported only during a fault",

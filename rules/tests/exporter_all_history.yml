@@ -12,19 +12,19 @@ tests:
     input_series:
       - {series: 'etcd_monitor_member_grpc_requests_total{cluster="five before half an hour",member="m1",service="etcdserverpb.KV",method="Put",code="OK",instance="a:8080",job="etcd-monitor"}', values: '0+9000x87 _x5 837000+9000x12'}
       - {series: 'etcd_monitor_member_grpc_requests_total{cluster="five before half an hour",member="m1",service="etcdserverpb.KV",method="Put",code="Internal",instance="a:8080",job="etcd-monitor"}', values: '0+3000x87 _x5 279000+3000x12'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="five before half an hour",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+90x87 _x5 8370+90x12'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="five before half an hour",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+90x87 _x5 8370+90x12'}
       - {series: 'etcd_monitor_probe_errors_total{cluster="five before half an hour",member="m1",op="write",reason="timeout",instance="a:8080",job="etcd-monitor"}', values: '0+30x87 _x5 2790+30x12'}
       - {series: 'etcd_monitor_member_grpc_requests_total{cluster="ten before half an hour",member="m1",service="etcdserverpb.KV",method="Put",code="OK",instance="a:8080",job="etcd-monitor"}', values: '0+9000x85 _x7 837000+9000x12'}
       - {series: 'etcd_monitor_member_grpc_requests_total{cluster="ten before half an hour",member="m1",service="etcdserverpb.KV",method="Put",code="Internal",instance="a:8080",job="etcd-monitor"}', values: '0+3000x85 _x7 279000+3000x12'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="ten before half an hour",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+90x85 _x7 8370+90x12'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="ten before half an hour",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+90x85 _x7 8370+90x12'}
       - {series: 'etcd_monitor_probe_errors_total{cluster="ten before half an hour",member="m1",op="write",reason="timeout",instance="a:8080",job="etcd-monitor"}', values: '0+30x85 _x7 2790+30x12'}
       - {series: 'etcd_monitor_member_grpc_requests_total{cluster="five before three hours",member="m1",service="etcdserverpb.KV",method="Put",code="OK",instance="a:8080",job="etcd-monitor"}', values: '0+9000x12 _x5 162000+9000x87'}
       - {series: 'etcd_monitor_member_grpc_requests_total{cluster="five before three hours",member="m1",service="etcdserverpb.KV",method="Put",code="Internal",instance="a:8080",job="etcd-monitor"}', values: '0+3000x12 _x5 54000+3000x87'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="five before three hours",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+90x12 _x5 1620+90x87'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="five before three hours",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+90x12 _x5 1620+90x87'}
       - {series: 'etcd_monitor_probe_errors_total{cluster="five before three hours",member="m1",op="write",reason="timeout",instance="a:8080",job="etcd-monitor"}', values: '0+30x12 _x5 540+30x87'}
       - {series: 'etcd_monitor_member_grpc_requests_total{cluster="ten before three hours",member="m1",service="etcdserverpb.KV",method="Put",code="OK",instance="a:8080",job="etcd-monitor"}', values: '0+9000x10 _x7 162000+9000x87'}
       - {series: 'etcd_monitor_member_grpc_requests_total{cluster="ten before three hours",member="m1",service="etcdserverpb.KV",method="Put",code="Internal",instance="a:8080",job="etcd-monitor"}', values: '0+3000x10 _x7 54000+3000x87'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="ten before three hours",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+90x10 _x7 1620+90x87'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="ten before three hours",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+90x10 _x7 1620+90x87'}
       - {series: 'etcd_monitor_probe_errors_total{cluster="ten before three hours",member="m1",op="write",reason="timeout",instance="a:8080",job="etcd-monitor"}', values: '0+30x10 _x7 540+30x87'}
     promql_expr_test:
       - eval_time: 3h30m

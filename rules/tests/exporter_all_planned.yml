@@ -44,15 +44,15 @@ tests:
       - {series: 'etcd_monitor_cluster_failure_tolerance{cluster="rolling",instance="a:8080",job="etcd-monitor"}', values: '1x39 0x5 1x9'}
       - {series: 'etcd_monitor_member_up{cluster="rolling",member="m0",instance="a:8080",job="etcd-monitor"}', values: '1x39 0 0 1x15'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="rolling",member="m0",op="read_linearizable",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+60x39 2340 2340+60x15'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="rolling",member="m0",op="read_linearizable",instance="a:8080",job="etcd-monitor"}', values: '0+60x39 2340 2340+60x15'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="rolling",member="m0",op="read_linearizable",instance="a:8080",job="etcd-monitor"}', values: '0+60x39 2340 2340+60x15'}
       - {series: 'etcd_monitor_probe_errors_total{cluster="rolling",member="m0",op="read_linearizable",reason="timeout",instance="a:8080",job="etcd-monitor"}', values: '0x39 60 120x15'}
       - {series: 'etcd_monitor_member_up{cluster="rolling",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1x41 0 0 1x15'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="rolling",member="m1",op="read_linearizable",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+60x41 2460 2460+60x15'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="rolling",member="m1",op="read_linearizable",instance="a:8080",job="etcd-monitor"}', values: '0+60x41 2460 2460+60x15'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="rolling",member="m1",op="read_linearizable",instance="a:8080",job="etcd-monitor"}', values: '0+60x41 2460 2460+60x15'}
       - {series: 'etcd_monitor_probe_errors_total{cluster="rolling",member="m1",op="read_linearizable",reason="timeout",instance="a:8080",job="etcd-monitor"}', values: '0x41 60 120x15'}
       - {series: 'etcd_monitor_member_up{cluster="rolling",member="m2",instance="a:8080",job="etcd-monitor"}', values: '1x43 0 0 1x15'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="rolling",member="m2",op="read_linearizable",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+60x43 2580 2580+60x15'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="rolling",member="m2",op="read_linearizable",instance="a:8080",job="etcd-monitor"}', values: '0+60x43 2580 2580+60x15'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="rolling",member="m2",op="read_linearizable",instance="a:8080",job="etcd-monitor"}', values: '0+60x43 2580 2580+60x15'}
       - {series: 'etcd_monitor_probe_errors_total{cluster="rolling",member="m2",op="read_linearizable",reason="timeout",instance="a:8080",job="etcd-monitor"}', values: '0x43 60 120x15'}
       - {series: 'etcd_monitor_cluster_up{cluster="failing",instance="a:8080",job="etcd-monitor"}', values: '1x55'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="failing",instance="a:8080",job="etcd-monitor"}', values: '1x55'}
@@ -63,15 +63,15 @@ tests:
       - {series: 'etcd_monitor_cluster_failure_tolerance{cluster="failing",instance="a:8080",job="etcd-monitor"}', values: '1x39 0x5 1x9'}
       - {series: 'etcd_monitor_member_up{cluster="failing",member="m0",instance="a:8080",job="etcd-monitor"}', values: '1x55'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="failing",member="m0",op="read_linearizable",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+60x39 2340 2340+60x15'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="failing",member="m0",op="read_linearizable",instance="a:8080",job="etcd-monitor"}', values: '0+60x39 2340 2340+60x15'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="failing",member="m0",op="read_linearizable",instance="a:8080",job="etcd-monitor"}', values: '0+60x39 2340 2340+60x15'}
       - {series: 'etcd_monitor_probe_errors_total{cluster="failing",member="m0",op="read_linearizable",reason="timeout",instance="a:8080",job="etcd-monitor"}', values: '0x39 60 120x15'}
       - {series: 'etcd_monitor_member_up{cluster="failing",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1x55'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="failing",member="m1",op="read_linearizable",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+60x41 2460 2460+60x15'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="failing",member="m1",op="read_linearizable",instance="a:8080",job="etcd-monitor"}', values: '0+60x41 2460 2460+60x15'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="failing",member="m1",op="read_linearizable",instance="a:8080",job="etcd-monitor"}', values: '0+60x41 2460 2460+60x15'}
       - {series: 'etcd_monitor_probe_errors_total{cluster="failing",member="m1",op="read_linearizable",reason="timeout",instance="a:8080",job="etcd-monitor"}', values: '0x41 60 120x15'}
       - {series: 'etcd_monitor_member_up{cluster="failing",member="m2",instance="a:8080",job="etcd-monitor"}', values: '1x55'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="failing",member="m2",op="read_linearizable",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+60x43 2580 2580+60x15'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="failing",member="m2",op="read_linearizable",instance="a:8080",job="etcd-monitor"}', values: '0+60x43 2580 2580+60x15'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="failing",member="m2",op="read_linearizable",instance="a:8080",job="etcd-monitor"}', values: '0+60x43 2580 2580+60x15'}
       - {series: 'etcd_monitor_probe_errors_total{cluster="failing",member="m2",op="read_linearizable",reason="timeout",instance="a:8080",job="etcd-monitor"}', values: '0x43 60 120x15'}
     promql_expr_test:
       - eval_time: 55m
@@ -119,14 +119,14 @@ tests:
       - {series: 'etcd_monitor_cluster_up{cluster="repaired",instance="a:8080",job="etcd-monitor"}', values: '1x215'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="repaired",instance="a:8080",job="etcd-monitor"}', values: '1x184 0x4 1x25'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="repaired",member="m1",op="read_linearizable",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+600x215'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="repaired",member="m1",op="read_linearizable",instance="a:8080",job="etcd-monitor"}', values: '0+600x215'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="repaired",member="m1",op="read_linearizable",instance="a:8080",job="etcd-monitor"}', values: '0+600x215'}
       - {series: 'etcd_monitor_probe_errors_total{cluster="repaired",member="m1",op="read_linearizable",reason="timeout",instance="a:8080",job="etcd-monitor"}', values: '0x184 600+600x4 3000x25'}
       - {series: 'etcd_monitor_member_grpc_requests_total{cluster="repaired",member="m1",service="etcdserverpb.KV",method="Put",code="OK",instance="a:8080",job="etcd-monitor"}', values: '0+600x215'}
       - {series: 'etcd_monitor_member_grpc_requests_total{cluster="repaired",member="m1",service="etcdserverpb.KV",method="Put",code="Unavailable",instance="a:8080",job="etcd-monitor"}', values: '0x184 600+600x4 3000x25'}
       - {series: 'etcd_monitor_cluster_up{cluster="failing",instance="a:8080",job="etcd-monitor"}', values: '1x215'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="failing",instance="a:8080",job="etcd-monitor"}', values: '1x184 0x4 1x25'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="failing",member="m1",op="read_linearizable",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+600x215'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="failing",member="m1",op="read_linearizable",instance="a:8080",job="etcd-monitor"}', values: '0+600x215'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="failing",member="m1",op="read_linearizable",instance="a:8080",job="etcd-monitor"}', values: '0+600x215'}
       - {series: 'etcd_monitor_probe_errors_total{cluster="failing",member="m1",op="read_linearizable",reason="timeout",instance="a:8080",job="etcd-monitor"}', values: '0x184 600+600x4 3000+60x25'}
       - {series: 'etcd_monitor_member_grpc_requests_total{cluster="failing",member="m1",service="etcdserverpb.KV",method="Put",code="OK",instance="a:8080",job="etcd-monitor"}', values: '0+600x215'}
       - {series: 'etcd_monitor_member_grpc_requests_total{cluster="failing",member="m1",service="etcdserverpb.KV",method="Put",code="Unavailable",instance="a:8080",job="etcd-monitor"}', values: '0x184 600+600x4 3000+60x25'}

@@ -188,7 +188,7 @@ tests:
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x20'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+200x20'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+200x20'}
       - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m2",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x20'}
       - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m2",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
       - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m2",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
@@ -196,7 +196,7 @@ tests:
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m2",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x20'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m2",op="write",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m2",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m2",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+200x20'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m2",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+200x20'}
       - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m3",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x20'}
       - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m3",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
       - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m3",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
@@ -204,7 +204,7 @@ tests:
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m3",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x20'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m3",op="write",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m3",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m3",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+200x20'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m3",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+200x20'}
       - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="dev",member="m1",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x20'}
       - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="dev",member="m1",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
       - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="dev",member="m1",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
@@ -212,7 +212,7 @@ tests:
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="dev",member="m1",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x20'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="dev",member="m1",op="write",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="dev",member="m1",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="dev",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+200x20'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="dev",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+200x20'}
       - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="dev",member="m2",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x20'}
       - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="dev",member="m2",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
       - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="dev",member="m2",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
@@ -220,7 +220,7 @@ tests:
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="dev",member="m2",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x20'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="dev",member="m2",op="write",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="dev",member="m2",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="dev",member="m2",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+200x20'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="dev",member="m2",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+200x20'}
       - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="dev",member="m3",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x20'}
       - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="dev",member="m3",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
       - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="dev",member="m3",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
@@ -228,7 +228,7 @@ tests:
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="dev",member="m3",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x20'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="dev",member="m3",op="write",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="dev",member="m3",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="dev",member="m3",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+200x20'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="dev",member="m3",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+200x20'}
       - {series: 'etcd_monitor_member_defrag_inflight{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
       - {series: 'etcd_monitor_member_defrag_inflight{cluster="prod",member="m1",instance="b:8080",job="etcd-monitor"}', values: '0x20'}
       - {series: 'etcd_monitor_member_defrag_inflight{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor"}', values: '0x12 1 0x6'}

@@ -11,24 +11,24 @@ tests:
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x500'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+1000x240 240970+970x120 357370+1000x140'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+1000x240 240970+970x120 357370+1000x140'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+1000x240 240970+970x120 357370+1000x140'}
       - {series: 'etcd_monitor_probe_errors_total{cluster="prod",member="m1",op="write",reason="other",instance="a:8080",job="etcd-monitor"}', values: '0x240 30+30x120 3630x140'}
       # Without the upper buckets, the percentile would depend on how the histogram is stored.
       - {series: 'etcd_monitor_cluster_up{cluster="slow",instance="a:8080",job="etcd-monitor"}', values: '1x500'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="slow",member="m1",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+1000x240 240970+970x120 357370+1000x140'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="slow",member="m1",op="write",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+1000x500'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="slow",member="m1",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+1000x500'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="slow",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+1000x500'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="slow",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+1000x500'}
       - {series: 'etcd_monitor_cluster_up{cluster="below",instance="a:8080",job="etcd-monitor"}', values: '1x500'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="below",member="m1",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+995x500'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="below",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+1000x500'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="below",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+1000x500'}
       - {series: 'etcd_monitor_cluster_up{cluster="short",instance="a:8080",job="etcd-monitor"}', values: '1x500'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="short",member="m1",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+970x120 117400+1000x380'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="short",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+1000x500'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="short",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+1000x500'}
       # All are bad, but one in two minutes is too few.
       - {series: 'etcd_monitor_cluster_up{cluster="few",instance="a:8080",job="etcd-monitor"}', values: '1x500'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="few",member="m1",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0x500'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="few",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+0.5x500'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="few",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+0.5x500'}
     promql_expr_test:
       - {eval_time: 5h15m, expr: 'ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="warning"}', exp_samples: []}
       - eval_time: 5h20m

@@ -13,22 +13,22 @@ tests:
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+98x15 1569+100x25'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="0.25",instance="a:8080",job="etcd-monitor"}', values: '0+100x40'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+100x40'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+100x40'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+100x40'}
       # 0.9 % are.
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m2",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+991x40'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m2",op="write",le="0.25",instance="a:8080",job="etcd-monitor"}', values: '0+1000x40'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m2",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+1000x40'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m2",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+1000x40'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m2",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+1000x40'}
       # Of six probes a minute, a single one is slow. It is the percentile for five minutes.
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m3",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+6x7 47+6x32'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m3",op="write",le="0.25",instance="a:8080",job="etcd-monitor"}', values: '0+6x40'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m3",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+6x40'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m3",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+6x40'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m3",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+6x40'}
       # All are, because the member is defragmented until 12m.
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m4",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0x12 0+100x28'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m4",op="write",le="0.25",instance="a:8080",job="etcd-monitor"}', values: '0+100x40'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m4",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+100x40'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m4",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+100x40'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m4",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+100x40'}
       - {series: 'etcd_monitor_member_defrag_inflight{cluster="prod",member="m4",instance="a:8080",job="etcd-monitor"}', values: '1x12 0x28'}
     promql_expr_test:
       - {eval_time: 5m, expr: 'ALERTS{alertname="EtcdProbeLatencyHigh",alertstate="firing"}', exp_samples: []}
@@ -61,7 +61,7 @@ tests:
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+98x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",op="write",le="0.25",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="prod",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
     promql_expr_test:
       - eval_time: 6m
         expr: ALERTS{alertname="EtcdProbeLatencyHigh",alertstate="firing"}
@@ -89,7 +89,7 @@ tests:
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+98x40'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="0.25",instance="a:8080",job="etcd-monitor"}', values: '0+100x40'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+100x40'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+100x40'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+100x40'}
     promql_expr_test:
       - {eval_time: 40m, expr: 'count_over_time(ALERTS{alertname="EtcdProbeLatencyHigh",alertstate="firing"}[40m])', exp_samples: []}
 
@@ -113,7 +113,7 @@ tests:
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
       - {series: 'etcd_monitor_threshold{cluster="prod",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.6x20'}
-      - {series: 'etcd_monitor_probe_duration_seconds{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '{{schema:0 count:0 sum:0 offset:-5 buckets:[0 0 0 0 0]}}+{{schema:0 count:90 sum:10 offset:-5 buckets:[86 0 0 0 4]}}x20'}
+      - {series: 'etcd_monitor_probe_duration_seconds{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '{{schema:0 count:0 sum:0 offset:-5 buckets:[0 0 0 0 0]}}+{{schema:0 count:100 sum:60 offset:-5 buckets:[86 0 0 0 4 0 0 0 10]}}x20'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+90x20'}
       - {series: 'etcd_monitor_probe_errors_total{cluster="prod",member="m1",op="write",reason="timeout",instance="a:8080",job="etcd-monitor"}', values: '0+10x20'}
     promql_expr_test:
@@ -128,7 +128,7 @@ tests:
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="0.05",instance="a:8080",job="etcd-monitor"}', values: '0+20x20'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+80x20'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="0.25",instance="a:8080",job="etcd-monitor"}', values: '0+90x20'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+90x20'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+90x20'}
       - {series: 'etcd_monitor_probe_errors_total{cluster="prod",member="m1",op="write",reason="timeout",instance="a:8080",job="etcd-monitor"}', values: '0+5x20'}
       - {series: 'etcd_monitor_probe_errors_total{cluster="prod",member="m1",op="write",reason="no_space",instance="a:8080",job="etcd-monitor"}', values: '0+5x20'}
       - {series: 'etcd_monitor_probe_errors_total{cluster="prod",member="m1",op="write",reason="auth",instance="a:8080",job="etcd-monitor"}', values: '0+50x20'}

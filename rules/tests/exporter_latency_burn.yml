@@ -10,13 +10,13 @@ tests:
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x120'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+60x40 2454+54x20 3534+60x60'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+60x120'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+60x120'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m2",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+60x40 2454+54x20 3534+60x60'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m2",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+60x120'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m2",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+60x120'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m3",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+60x120'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m3",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+60x120'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m3",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+60x120'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="read_serializable",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+60x120'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m1",op="read_serializable",instance="a:8080",job="etcd-monitor"}', values: '0+60x120'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m1",op="read_serializable",instance="a:8080",job="etcd-monitor"}', values: '0+60x120'}
     promql_expr_test:
       - {eval_time: 50m, expr: 'ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing"}', exp_samples: []}
       - eval_time: 51m
@@ -32,12 +32,12 @@ tests:
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x100'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="read_linearizable",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+60x40 2400x60'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m1",op="read_linearizable",instance="a:8080",job="etcd-monitor"}', values: '0+60x40 2400x60'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m1",op="read_linearizable",instance="a:8080",job="etcd-monitor"}', values: '0+60x40 2400x60'}
       - {series: 'etcd_monitor_probe_errors_total{cluster="prod",member="m1",op="read_linearizable",reason="refused",instance="a:8080",job="etcd-monitor"}', values: '0x40 0+60x60'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m2",op="read_linearizable",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+60x100'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m2",op="read_linearizable",instance="a:8080",job="etcd-monitor"}', values: '0+60x100'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m2",op="read_linearizable",instance="a:8080",job="etcd-monitor"}', values: '0+60x100'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m3",op="read_linearizable",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+60x100'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m3",op="read_linearizable",instance="a:8080",job="etcd-monitor"}', values: '0+60x100'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m3",op="read_linearizable",instance="a:8080",job="etcd-monitor"}', values: '0+60x100'}
     promql_expr_test:
       - {eval_time: 100m, expr: 'count_over_time(ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing"}[100m])', exp_samples: []}
 
@@ -46,13 +46,13 @@ tests:
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="below",instance="a:8080",job="etcd-monitor"}', values: '1x100'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="below",member="m1",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+986x100'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="below",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+1000x100'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="below",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+1000x100'}
       - {series: 'etcd_monitor_cluster_up{cluster="burst",instance="a:8080",job="etcd-monitor"}', values: '1x100'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="burst",member="m1",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+60x60 3630+60x40'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="burst",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+60x100'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="burst",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+60x100'}
       - {series: 'etcd_monitor_cluster_up{cluster="few",instance="a:8080",job="etcd-monitor"}', values: '1x100'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="few",member="m1",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0x100'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="few",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+0.5x100'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="few",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+0.5x100'}
     promql_expr_test:
       - {eval_time: 100m, expr: 'count_over_time(ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="critical"}[100m])', exp_samples: []}
 
@@ -61,6 +61,6 @@ tests:
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x60'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+10x20 260+60x40'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+60x60'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+60x60'}
     promql_expr_test:
       - {eval_time: 60m, expr: 'count_over_time(ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing"}[60m])', exp_samples: []}

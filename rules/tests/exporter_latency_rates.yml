@@ -16,13 +16,13 @@ tests:
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="0.05",instance="a:8080",job="etcd-monitor"}', values: '1000+120x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '1000+360x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="0.25",instance="a:8080",job="etcd-monitor"}', values: '1000+540x10'}
-      - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '1000+600x10'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+600x10'}
+      - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '1000+660x10'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+600x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="0.05",instance="b:8080",job="etcd-monitor"}', values: '1000+120x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="0.1",instance="b:8080",job="etcd-monitor"}', values: '1000+240x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="0.25",instance="b:8080",job="etcd-monitor"}', values: '1000+300x10'}
-      - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="+Inf",instance="b:8080",job="etcd-monitor"}', values: '1000+300x10'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m1",op="write",instance="b:8080",job="etcd-monitor"}', values: '1000+300x10'}
+      - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="+Inf",instance="b:8080",job="etcd-monitor"}', values: '1000+420x10'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m1",op="write",instance="b:8080",job="etcd-monitor"}', values: '1000+300x10'}
       - {series: 'etcd_monitor_probe_duration_seconds{cluster="prod",member="m2",op="write",instance="a:8080",job="etcd-monitor"}', values: '{{schema:0 count:100 sum:10 offset:-5 buckets:[96 0 0 0 4]}}+{{schema:0 count:100 sum:10 offset:-5 buckets:[96 0 0 0 4]}}x10'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m2",op="write",instance="a:8080",job="etcd-monitor"}', values: '100+100x10'}
       - {series: 'etcd_monitor_probe_duration_seconds{cluster="prod",member="m2",op="write",instance="b:8080",job="etcd-monitor"}', values: '{{schema:0 count:100 sum:10 offset:-5 buckets:[96 0 0 0 4]}}+{{schema:0 count:100 sum:10 offset:-5 buckets:[96 0 0 0 4]}}x10'}
@@ -39,19 +39,19 @@ tests:
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m4",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '1000+600x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m4",op="write",le="0.25",instance="a:8080",job="etcd-monitor"}', values: '1000+600x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m4",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '1000+600x10'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m4",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+600x10'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m4",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+600x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m4",op="read_serializable",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '1000+60x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m4",op="read_serializable",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '1000+240x10'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m4",op="read_serializable",instance="a:8080",job="etcd-monitor"}', values: '1000+240x10'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m4",op="read_serializable",instance="a:8080",job="etcd-monitor"}', values: '1000+240x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m5",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '1000x8 2200+1200x1'}
-      - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m5",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '1000x8 2200+1200x1'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m5",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000x8 2200+1200x1'}
+      - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m5",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '1000x8 2440+1440x1'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m5",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000x8 2200+1200x1'}
       - {series: 'etcd_monitor_probe_errors_total{cluster="prod",member="m5",op="write",reason="timeout",instance="a:8080",job="etcd-monitor"}', values: '1000x8 1240+240x1'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="dev",member="m1",op="write",le="0.05",instance="a:8080",job="etcd-monitor"}', values: '1000+120x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="dev",member="m1",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '1000+360x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="dev",member="m1",op="write",le="0.25",instance="a:8080",job="etcd-monitor"}', values: '1000+540x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="dev",member="m1",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '1000+600x10'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="dev",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+600x10'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="dev",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+600x10'}
       - {series: 'etcd_monitor_probe_errors_total{cluster="prod",member="m1",op="write",reason="timeout",instance="a:8080",job="etcd-monitor"}', values: '1000+60x10'}
       - {series: 'etcd_monitor_probe_errors_total{cluster="prod",member="m1",op="write",reason="timeout",instance="b:8080",job="etcd-monitor"}', values: '1000+120x10'}
       - {series: 'etcd_monitor_probe_errors_total{cluster="prod",member="m1",op="write",reason="refused",instance="a:8080",job="etcd-monitor"}', values: '1000+240x10'}
@@ -148,40 +148,40 @@ tests:
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+1000x8 8960+960x1'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+1000x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+1000x10'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+1000x10'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+1000x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m2",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m2",op="write",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m2",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m2",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+100x10'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m2",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+100x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m2",op="write",le="0.1",instance="b:8080",job="etcd-monitor"}', values: '0+50x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m2",op="write",le="0.2",instance="b:8080",job="etcd-monitor"}', values: '0+100x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m2",op="write",le="+Inf",instance="b:8080",job="etcd-monitor"}', values: '0+100x10'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m2",op="write",instance="b:8080",job="etcd-monitor"}', values: '1000+100x10'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m2",op="write",instance="b:8080",job="etcd-monitor"}', values: '1000+100x10'}
       - {series: 'etcd_monitor_probe_duration_seconds{cluster="prod",member="m3",op="write",instance="a:8080",job="etcd-monitor"}', values: '{{schema:0 count:0 sum:0 offset:-5 buckets:[0 0 0 0 0]}}+{{schema:0 count:100 sum:1 offset:-5 buckets:[100 0 0 0 0]}}x8 {{schema:0 count:900 sum:10 offset:-5 buckets:[890 0 0 0 10]}} {{schema:0 count:1000 sum:10 offset:-5 buckets:[980 0 0 0 20]}}'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m3",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+100x8 900 1000'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m4",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m4",op="write",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m4",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x10'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m4",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+0.57x10'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m4",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+0.57x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="dev",member="m4",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="dev",member="m4",op="write",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="dev",member="m4",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x10'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="dev",member="m4",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+200x10'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="dev",member="m4",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+200x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m4",op="read_serializable",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m4",op="read_serializable",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m4",op="read_serializable",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x10'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m4",op="read_serializable",instance="a:8080",job="etcd-monitor"}', values: '1000+200x10'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m4",op="read_serializable",instance="a:8080",job="etcd-monitor"}', values: '1000+200x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m6",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+3.15x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m6",op="write",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+6.3x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m6",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+6.3x10'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m6",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+6.3x10'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m6",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+6.3x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m7",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+3x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m7",op="write",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+6x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m7",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+6x10'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m7",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+6x10'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m7",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+6x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m5",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m5",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m5",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+100x10'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m5",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+100x10'}
     promql_expr_test:
       - eval_time: 10m
         expr: round(etcd_monitor:probe_latency_seconds:p99, 0.001)
@@ -215,10 +215,10 @@ tests:
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="0.25",instance="a:8080",job="etcd-monitor"}', values: '0+60x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+60x10'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+60x10'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+60x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m2",op="write",le="0.25",instance="a:8080",job="etcd-monitor"}', values: '0x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m2",op="write",le="0.5",instance="a:8080",job="etcd-monitor"}', values: '0+60x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m2",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+60x10'}
-      - {series: 'etcd_monitor_probe_duration_seconds_count{cluster="prod",member="m2",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+60x10'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m2",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+60x10'}
     promql_expr_test:
       - {eval_time: 10m, expr: 'count by (member) (ALERTS{alertname="EtcdProbeLatencyHigh"})', exp_samples: [{labels: '{member="m2"}', value: 1}]}

@@ -93,7 +93,7 @@ func TestDisabledMemberMetricsCauseNoWarning(t *testing.T) {
 			l.etcdKeys += ", member_metrics: false, metrics_urls: [" + l.web.URL + "], auth: {username: monitor, password_file: " + l.file("password", "secret") + "}"
 			return ""
 		}}, sweepFault{})
-		l.await(sweepTexts{"diagnose": allClear, "metrics": `etcd_monitor_probe_duration_seconds_count\{.*op="read_serializable"\} [3-9]`})
+		l.await(sweepTexts{"diagnose": allClear, "metrics": `etcd_monitor_probes_answered_total\{.*op="read_serializable"\} [3-9]`})
 
 		if spots := l.report().BlindSpots; len(spots) > 0 || strings.Contains(strings.Join(l.recorded(), " "), "/metrics") {
 			t.Errorf("blind spots %v after the requests %q", spots, l.recorded())

@@ -331,7 +331,7 @@ func (r *contractRun) checkProbeTotals(families map[string]*dto.MetricFamily) {
 		summaries[labelsOf(m)] = m.GetSummary()
 	}
 
-	for _, m := range families["etcd_monitor_probe_wait_seconds"].GetMetric() {
+	for _, m := range families["etcd_monitor_probe_duration_seconds"].GetMetric() {
 		s, h := summaries[labelsOf(m)], m.GetHistogram()
 		if s.GetSampleCount() != h.GetSampleCount() || math.Abs(s.GetSampleSum()-h.GetSampleSum()) > 1e-3 {
 			r.violation(name, m, "is {%v}, but %d probes took %v s", s, h.GetSampleCount(), h.GetSampleSum())

@@ -114,7 +114,7 @@ func sweepRoundRows() []sweepRow {
 // sweepBackgroundRows are the requests to etcd that follow a schedule.
 func sweepBackgroundRows() []sweepRow {
 	writing := func(*sweepLab) string { return "monitoring: {probe: {write: true}}" }
-	written := sweepTexts{"metrics": `etcd_monitor_probe_duration_seconds_count\{.*op="write"\} [1-9]`}
+	written := sweepTexts{"metrics": `etcd_monitor_probes_answered_total\{.*op="write"\} [1-9]`}
 	kubernetes := func(key string) sweepRow {
 		return sweepRow{
 			kind: "KV/Range serializable " + key, sites: []string{"internal/collect/observe/kubernetes.go KV.Range"},
@@ -129,7 +129,7 @@ func sweepBackgroundRows() []sweepRow {
 	return []sweepRow{kubernetes("compact_rev_key"), kubernetes("/registry/namespaces/kube-system"), {
 		// The check that a login is still needed makes the same request, and expects it to fail.
 		kind: "KV/Range serializable health", sites: []string{"internal/collect/observe/probes.go KV.Range", "internal/collect/etcd/login_check.go KV.Range"},
-		told:   sweepTexts{"metrics": `etcd_monitor_probe_duration_seconds_count\{.*op="read_serializable"\} [1-9]`},
+		told:   sweepTexts{"metrics": `etcd_monitor_probes_answered_total\{.*op="read_serializable"\} [1-9]`},
 		faults: rpcFaults(failingProbe("read_serializable")),
 	}, {
 		kind: "KV/Put", sites: []string{"internal/collect/observe/probe_write.go KV.Put"},

@@ -65,7 +65,7 @@ func TestExporterPauseIsNotCountedAsLatency(t *testing.T) {
 	etcdtest.Eventually(t, time.Minute, "more probes", func() bool { return answered() > before+10 })
 
 	metrics := s.exposition()
-	slow := metrics.of("probe_wait_seconds_count", "m0", op) - metrics.of("probe_duration_seconds_bucket", "m0", op, `le="5"`)
+	slow := metrics.of("probe_duration_seconds_count", "m0", op) - metrics.of("probe_duration_seconds_bucket", "m0", op, `le="5"`)
 	if slow != 0 {
 		t.Errorf("%v probes timed out or took more than 5 s", slow)
 	}

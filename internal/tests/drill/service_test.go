@@ -53,7 +53,7 @@ var serviceDrills = []Drill{{
 		exporter := s.StartExporter()
 
 		// A wait counts as a stall only between two answers.
-		probed := regexp.MustCompile(`probe_duration_seconds_count\{.*"m3".*"read_serializable".* [1-9]`)
+		probed := regexp.MustCompile(`probes_answered_total\{.*"m3".*"read_serializable".* [1-9]`)
 		exporter.Await("m3 has answered a probe", "/metrics", probed.MatchString)
 		etcdtest.OK(s.T, m3.Freeze())
 		<-time.After(3 * time.Second) // the fault itself

@@ -13,7 +13,7 @@ func (r recording) disturbed() bool {
 	slow := 0.0
 	for name, late := range r.series {
 		if strings.HasPrefix(name, "etcd_monitor_probe_duration_seconds_bucket") && strings.HasSuffix(name, `le="0.1"}`) {
-			late = minus(r.series[lastBucket(name)], late)
+			late = minus(r.answered(name), late)
 		} else if !strings.HasPrefix(name, "etcd_server_heartbeat_send_failures_total") {
 			continue
 		}
@@ -24,6 +24,15 @@ func (r recording) disturbed() bool {
 		}
 	}
 	return slow >= 2*steady
+}
+
+// answered returns the count of a bucket's histogram, without the probes that timed out.
+func (r recording) answered(bucket string) []float64 {
+	labels, ofProbes := strings.CutPrefix(bucket, "etcd_monitor_probe_duration_seconds_bucket")
+	if !ofProbes {
+		return r.series[lastBucket(bucket)]
+	}
+	return r.series["etcd_monitor_probes_answered_total"+labels[:strings.LastIndex(labels, `,le="`)]+"}"]
 }
 
 var slowness = regexp.MustCompile(`^\w+(slow_appl|slow_read_indexes|heartbeat_send_failures|stalls)\w*_total\{`)
@@ -54,7 +63,7 @@ func (r recording) calm(s *scenario) {
 			onlyFault(name, values)
 		}
 		if strings.Contains(name, "_bucket{") && name != lastBucket(name) {
-			all := r.series[lastBucket(name)]
+			all := r.answered(name)
 			above := minus(all, values)
 			onlyFault(name, above)
 			r.series[name] = minus(all, above)

@@ -199,7 +199,12 @@ func (m moment) reportProbes(s sampler, member int, answered bool) {
 	}
 
 	sent := s.events(cmp.Or(m.shipped.ProbeRate, 1))
-	s.histogram("etcd_monitor_probe_duration_seconds", probeBounds, sent*oneIf(answered), m.readSeconds(member))
+	waited := m.readSeconds(member)
+	if !answered {
+		waited = 5
+	}
+	s.histogram("etcd_monitor_probe_duration_seconds", probeBounds, sent, waited)
+	s.grow("etcd_monitor_probes_answered_total", sent*oneIf(answered))
 	s.with(`reason="timeout"`).grow("etcd_monitor_probe_errors_total", sent*oneIf(!answered))
 }
 

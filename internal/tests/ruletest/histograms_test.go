@@ -133,9 +133,34 @@ func histogramsOf(test string) (rest string, all []*histogram) {
 	}
 
 	for _, h := range all {
+		if h.name == probeHistogram {
+			h.count = probesIn(test, h.labels)
+		}
 		h.complete()
 	}
 	return kept.String(), all
+}
+
+// probesIn returns the count of a histogram of probes, from the counters in a test.
+func probesIn(test, labels string) []float64 {
+	values := map[string][]float64{}
+	for line := range strings.Lines(test) {
+		m := inputSeries.FindStringSubmatch(line)
+		if m != nil && !strings.Contains(m[3], "{{") && strings.Replace(m[2], `,reason="timeout"`, "", 1) == labels {
+			values[m[1]] = expand(m[3])
+		}
+	}
+	return withTimeouts(values["etcd_monitor_probes_answered_total"], values["etcd_monitor_probe_errors_total"])
+}
+
+// withTimeouts adds the timeouts to the answers, where both have a sample.
+func withTimeouts(answers, timeouts []float64) []float64 {
+	for i := range min(len(answers), len(timeouts)) {
+		if !math.IsInf(timeouts[i], 0) {
+			answers[i] += timeouts[i]
+		}
+	}
+	return answers
 }
 
 // complete adds the series that a test has left out because it does not need them.

@@ -140,8 +140,12 @@ func (s inputs) calmMember(m string) {
 // probes sets the numbers of fast, successful and failed probes.
 func (s inputs) probes(m, op, fast, answered, failed string) {
 	s.set(fast, "probe_duration_seconds_bucket", "member", m, "op", op, "le", "0.1")
-	s.set(answered, "probe_duration_seconds_bucket", "member", m, "op", op, "le", "+Inf")
-	s.set(answered, "probe_duration_seconds_count", "member", m, "op", op)
+	all := answered
+	if slices.Max(expand(failed)) > 0 {
+		all = without(withTimeouts(expand(answered), expand(failed)), nil, false)
+	}
+	s.set(all, "probe_duration_seconds_bucket", "member", m, "op", op, "le", "+Inf")
+	s.set(answered, "probes_answered_total", "member", m, "op", op)
 	s.set(failed, "probe_errors_total", "member", m, "op", op, "reason", "timeout")
 }
 

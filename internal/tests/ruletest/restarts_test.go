@@ -93,7 +93,7 @@ func (c restartCase) inputs(member int, withCPU bool) string {
 	labels := fmt.Sprintf(`cluster="%s/%t",member="m%d"`, c.name, withCPU, member)
 	probe := labels + `,op="read_linearizable"`
 	reason := fmt.Sprintf(",reason=%q", cmp.Or(c.reason, "refused"))
-	text := input("etcd_monitor_probe_duration_seconds_count", probe, strings.Join(answers, " ")) +
+	text := input("etcd_monitor_probes_answered_total", probe, strings.Join(answers, " ")) +
 		input("etcd_monitor_probe_errors_total", probe+reason, strings.Join(failures, " "))
 	if withCPU {
 		text += input("etcd_monitor_member_cpu_seconds_total", labels, strings.Join(cpus, " "))
