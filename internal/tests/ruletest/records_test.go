@@ -28,6 +28,7 @@ func judge(t *testing.T, rules []rule, interval, inputs, expected string) {
 
 // ofOneTarget are the recorded series that always keep the job, because they are joined with targets.
 var ofOneTarget = strings.Fields(`etcd_server:proposals_failing:ongoing
+	etcd_server:heartbeats_late etcd_server:heartbeats_late:ongoing etcd_server:read_index_slow etcd_server:read_index_slow:ongoing
 	etcd_server:target etcd_server:alarms etcd_server:puts_at_alarm etcd_server:alarm_disarmed
 	etcd_server:stall_timestamp_seconds etcd_server:metrics_missing etcd_server:wal_fsync_seconds:p99_floor
 	etcd_server:backend_commit_seconds:p99_floor etcd_server:peer_round_trip_seconds:p25 etcd_server:quorum_round_trip_seconds`)

@@ -60,10 +60,12 @@ func durationsOf(name, own string, bounds []float64) measurement {
 	}
 }
 
-var (
-	probeDurations   = durationsOf("etcd_monitor_probe_duration_seconds", `,op="read_linearizable"`, probeBounds)
-	nativeRoundTrips = durationsOf("etcd_network_peer_round_trip_time_seconds", `,To="b"`, peerBounds)
-)
+func probeDurations(labels string, took float64) string {
+	const op = `,op="read_linearizable"`
+	return durationsOf(probeHistogram, op, probeBounds)(labels, took) + input("etcd_monitor_probes_answered_total", labels+op, "0+120x8")
+}
+
+var nativeRoundTrips = durationsOf("etcd_network_peer_round_trip_time_seconds", `,To="b"`, peerBounds)
 
 // limitCase is a threshold, with the query that must return only the clusters that are beyond it.
 type limitCase struct {
