@@ -1758,27 +1758,21 @@ groups:
 
   - name: etcd-monitor-probes
     rules:
-      # Timeouts are added to the last classic bucket. If Prometheus stores only native
-      # histograms, that gives NaN. The fallback is the native histogram that includes timeouts.
-      # If Prometheus only converts classic buckets, that one has no bounds, and gives Inf.
+      # The second operand is for a Prometheus that stores only native histograms.
       - record: etcd_monitor:probe_latency_seconds:p99
         expr: >-
-          histogram_quantile(0.99, sum by (cluster, member, op, le) (
-            rate(etcd_monitor_probe_duration_seconds_bucket[5m])
-            or label_replace(rate(etcd_monitor_probe_errors_total{reason="timeout"}[5m]), "le", "+Inf", "", "")
-          )) >= 0
-          or histogram_quantile(0.99, sum by (cluster, member, op) (rate(etcd_monitor_probe_wait_seconds[5m]))) < Inf
+          histogram_quantile(0.99, sum by (cluster, member, op, le) (rate(etcd_monitor_probe_duration_seconds_bucket[5m]))) >= 0
           or histogram_quantile(0.99, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
       - record: etcd_monitor:probes_answered:rate5m
-        expr: >-
-          sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds_count[5m]))
-          or sum by (cluster, member, op) (rate(etcd_monitor_probes_answered_total[5m]))
+        expr: sum by (cluster, member, op) (rate(etcd_monitor_probes_answered_total[5m]))
+      # Probes that were answered too late. Timeouts count as failed instead, even if they were
+      # shorter than the limit, which is why the difference can be negative.
       # histogram_fraction() needs a literal number as its bound, so each bound is spelled
-      # out. If no probe was answered, the fraction is NaN. `>= 0` removes that, because it
-      # would spoil the sums of the next six hours.
+      # out. Without probes, the fraction is NaN. `>= 0` removes that, because it would spoil the
+      # sums of the next six hours. VictoriaMetrics lacks histogram_count(), so counters replace it.
       - record: etcd_monitor:probes_slow:rate5m
         expr: >-
-          etcd_monitor:probes_answered:rate5m - on (cluster, member, op) (
+          clamp_min(etcd_monitor:probes_answered:rate5m - on (cluster, member, op) (
             sum by (cluster, member, op) (
               rate(etcd_monitor_probe_duration_seconds_bucket[5m])
               and on (cluster, le) etcd_monitor:latency_bound
@@ -1836,9 +1830,11 @@ groups:
                 histogram_fraction(0, 5, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
                 and on (cluster) etcd_monitor:latency_bound{le="5"}
               )
-            ) >= 0) * on (cluster, member, op) etcd_monitor:probes_answered:rate5m
+            ) >= 0) * on (cluster, member, op) sum by (cluster, member, op) (
+              etcd_monitor:probes_answered:rate5m or on (reason) rate(etcd_monitor_probe_errors_total{reason="timeout"}[5m])
+            )
             or on (cluster, member, op) etcd_monitor:probes_answered:rate5m == 0
-          )
+          ), 0)
       # Missing permissions or a wrong CA are problems of our configuration, not
       # failures of etcd.
       - record: etcd_monitor:probes_failed:rate5m
@@ -1899,8 +1895,8 @@ groups:
       # every ten seconds, the 99th percentile is a single sample, so at least two must be slow.
       # Interpolation can lift the percentile above a limit that lies inside a bucket, so some probes
       # must be beyond that bucket. A percentile beyond the last bucket is reported as its bound, 5 s.
-      # The timeouts of a member that was down raise its percentile, but must not fire this alert.
-      - alert: EtcdProbeLatencyHigh
+      # The timeouts of a member that was down raise its percentile, but must not fire the alert.
+      - record: etcd_monitor:probe_latency_high
         expr: >-
           (
             etcd_monitor:probe_latency_seconds:p99 > on (cluster) group_left () etcd_monitor:threshold{name="max_latency_seconds"}
@@ -1910,6 +1906,22 @@ groups:
           unless on (cluster, member, op) etcd_monitor:probes_slow:rate5m < 0.001 * etcd_monitor:probes_answered:rate5m
           unless on (cluster, member, op) (etcd_monitor:probes_bad:rate5m < 0.01 * etcd_monitor:probes:rate5m and etcd_monitor:probes_failed:rate5m > 0)
           unless on (cluster, member) max_over_time(etcd_monitor_member_defrag_inflight[10m]) == 1
+      - record: etcd_monitor:probe_latency_high:ongoing
+        expr: >-
+          (
+            histogram_quantile(0.99, sum by (cluster, member, op, le) (rate(etcd_monitor_probe_duration_seconds_bucket[2m]))) >= 0
+            or histogram_quantile(0.99, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[2m]))) >= 0
+          ) > bool on (cluster) group_left () clamp_max(etcd_monitor:threshold{name="max_latency_seconds"}, 4.999)
+          and on (cluster, member, op) etcd_monitor:probe_latency_high
+      - alert: EtcdProbeLatencyHigh
+        expr: |-
+          etcd_monitor:probe_latency_high
+          # A single episode ended before the alert was due.
+          unless on (cluster, member, op) (
+            etcd_monitor:probe_latency_high:ongoing == 0 and etcd_monitor:probe_latency_high:ongoing offset 5m
+            and resets(etcd_monitor:probe_latency_high:ongoing[15m]) == 1
+            and sum_over_time(etcd_monitor:probe_latency_high:ongoing[15m]) <= count_over_time(etcd_monitor:probe_latency_high:ongoing[5m])
+          )
         for: 5m
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: latency_high, type: high_latency}
@@ -1946,10 +1958,17 @@ groups:
           or group by (cluster, op) (
             rate(etcd_monitor_probe_errors_total[2m]) > 0 and on (cluster, member, op) etcd_monitor:probes_bad:rate5m > 0
           )
-          # Otherwise their latency decides. The percentile cannot exceed the last bound, 5 s.
+          # Otherwise their latency decides, without members whose timeouts are ignored. The
+          # percentile cannot exceed the last bound, 5 s.
           or on (cluster, op) (
-            histogram_quantile(0.99, sum by (cluster, op, le) (rate(etcd_monitor_probe_duration_seconds_bucket[2m]))) >= 0
-            or histogram_quantile(0.99, sum by (cluster, op) (rate(etcd_monitor_probe_duration_seconds[2m]))) >= 0
+            histogram_quantile(0.99, sum by (cluster, op, le) (
+              rate(etcd_monitor_probe_duration_seconds_bucket[2m])
+              unless on (cluster, member, op) rate(etcd_monitor_probe_errors_total{reason="timeout"}[2m]) > 0
+            )) >= 0
+            or histogram_quantile(0.99, sum by (cluster, op) (
+              rate(etcd_monitor_probe_duration_seconds[2m])
+              unless on (cluster, member, op) rate(etcd_monitor_probe_errors_total{reason="timeout"}[2m]) > 0
+            )) >= 0
           ) > bool on (cluster) group_left () clamp_max(etcd_monitor:threshold{name="max_latency_seconds"}, 4.999)
 
       # There are enough probes and enough history, and no outage page already reports that requests
@@ -2516,10 +2535,24 @@ groups:
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
       # The configured limit, independent of the objective.
-      - alert: EtcdGRPCErrorBudgetBurn
+      - record: etcd_monitor:grpc_errors_high
         expr: >-
           etcd_monitor:grpc_errors:ratio5m > on (cluster) etcd_monitor:threshold{name="max_error_ratio"}
           and on (cluster) etcd_monitor:grpc_requests:rate5m > 1
+      # A fault can exceed a very low limit without counting as ongoing.
+      - record: etcd_monitor:grpc_errors_high:ongoing
+        expr: >-
+          etcd_monitor:grpc_errors:ongoing and on (cluster) etcd_monitor:grpc_errors_high
+          and on (cluster) etcd_monitor:threshold{name="max_error_ratio"} > 7.2 * 0.001
+      - alert: EtcdGRPCErrorBudgetBurn
+        expr: |-
+          etcd_monitor:grpc_errors_high
+          # A single episode ended before the alert was due.
+          unless on (cluster) (
+            etcd_monitor:grpc_errors_high:ongoing == 0 and etcd_monitor:grpc_errors_high:ongoing offset 5m
+            and resets(etcd_monitor:grpc_errors_high:ongoing[15m]) == 1
+            and sum_over_time(etcd_monitor:grpc_errors_high:ongoing[15m]) <= count_over_time(etcd_monitor:grpc_errors_high:ongoing[5m])
+          )
         for: 5m
         labels: {severity: warning, origin: exporter, kind: grpc_error_budget_burn, type: errors}
         annotations:

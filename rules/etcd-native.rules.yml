@@ -870,10 +870,23 @@ groups:
       # Only the leader sends heartbeats. If they are late, it is overloaded. Here and
       # for slow reads, `for` has an extra minute: the burst of one election may span
       # several scrapes.
-      - alert: EtcdServerHeartbeatSendFailures
+      - record: etcd_server:heartbeats_late
         expr: >-
+          max by (cluster, job, via, instance, pod, member) (increase(etcd_server_heartbeat_send_failures_total[5m])) > 5
+      - record: etcd_server:heartbeats_late:ongoing
+        expr: >-
+          max by (cluster, job, via, instance, pod, member) (increase(etcd_server_heartbeat_send_failures_total[2m])) > bool 1
+          and on (cluster, job, instance) etcd_server:heartbeats_late
+      - alert: EtcdServerHeartbeatSendFailures
+        expr: |-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
-            increase(etcd_server_heartbeat_send_failures_total[5m]) > 5
+            etcd_server:heartbeats_late
+            # A single episode ended before the alert was due.
+            unless (
+              etcd_server:heartbeats_late:ongoing == 0 and etcd_server:heartbeats_late:ongoing offset 6m
+              and resets(etcd_server:heartbeats_late:ongoing[15m]) == 1
+              and sum_over_time(etcd_server:heartbeats_late:ongoing[15m]) <= count_over_time(etcd_server:heartbeats_late:ongoing[6m])
+            )
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
         for: 6m
         labels: {severity: warning, origin: native, kind: heartbeat_send_failures, type: high_latency}
@@ -954,12 +967,25 @@ groups:
       # Each election causes a burst of slow reads. In a rolling restart, these bursts could
       # together outlast `for`. etcd asks again after half a second, which two long round trips
       # can exceed. EtcdServerPeerRoundTripSlow judges those.
-      - alert: EtcdServerSlowReadIndex
+      - record: etcd_server:read_index_slow
         expr: >-
+          max by (cluster, job, via, instance, pod, member) (increase(etcd_server_slow_read_indexes_total[5m])) > 5
+          unless on (cluster, job, instance) changes(etcd_server_leader_changes_seen_total[5m]) > 0
+          unless on (cluster, job, instance) etcd_server:quorum_round_trip_seconds > 0.2048
+      - record: etcd_server:read_index_slow:ongoing
+        expr: >-
+          max by (cluster, job, via, instance, pod, member) (increase(etcd_server_slow_read_indexes_total[2m])) > bool 1
+          and on (cluster, job, instance) etcd_server:read_index_slow
+      - alert: EtcdServerSlowReadIndex
+        expr: |-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
-            increase(etcd_server_slow_read_indexes_total[5m]) > 5
-            unless on (cluster, job, instance) changes(etcd_server_leader_changes_seen_total[5m]) > 0
-            unless on (cluster, job, instance) etcd_server:quorum_round_trip_seconds > 0.2048
+            etcd_server:read_index_slow
+            # A single episode ended before the alert was due.
+            unless (
+              etcd_server:read_index_slow:ongoing == 0 and etcd_server:read_index_slow:ongoing offset 6m
+              and resets(etcd_server:read_index_slow:ongoing[15m]) == 1
+              and sum_over_time(etcd_server:read_index_slow:ongoing[15m]) <= count_over_time(etcd_server:read_index_slow:ongoing[6m])
+            )
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
         for: 6m
         labels: {severity: warning, origin: native, kind: slow_read_index, type: high_latency}

@@ -1309,16 +1309,13 @@ groups:
     rules:
       - record: etcd_monitor:probe_latency_seconds:p99
         expr: |-
-          histogram_quantile(0.99, sum by («cluster:», member, op, le«keep:, LABEL») (
-            rate(etcd_monitor_probe_duration_seconds_bucket[5m])
-            or label_replace(rate(etcd_monitor_probe_errors_total{reason="timeout"}[5m]), "le", "+Inf", "", "")
-          )) >= 0 or histogram_quantile(0.99, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_wait_seconds[5m]))) < Inf or histogram_quantile(0.99, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
+          histogram_quantile(0.99, sum by («cluster:», member, op, le«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds_bucket[5m]))) >= 0 or histogram_quantile(0.99, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
       - record: etcd_monitor:probes_answered:rate5m
         expr: |-
-          sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds_count[5m])) or sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probes_answered_total[5m]))
+          sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probes_answered_total[5m]))
       - record: etcd_monitor:probes_slow:rate5m
         expr: |-
-          etcd_monitor:probes_answered:rate5m - on («cluster:», member, op«keep:, LABEL») (
+          clamp_min(etcd_monitor:probes_answered:rate5m - on («cluster:», member, op«keep:, LABEL») (
             sum by («cluster:», member, op«keep:, LABEL») (
               rate(etcd_monitor_probe_duration_seconds_bucket[5m])
               and on («cluster:», le«keep:, LABEL») etcd_monitor:latency_bound
@@ -1376,9 +1373,11 @@ groups:
                 histogram_fraction(0, 5, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
                 and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="5"}
               )
-            ) >= 0) * on («cluster:», member, op«keep:, LABEL») etcd_monitor:probes_answered:rate5m
+            ) >= 0) * on («cluster:», member, op«keep:, LABEL») sum by («cluster:», member, op«keep:, LABEL») (
+              etcd_monitor:probes_answered:rate5m or on (reason) rate(etcd_monitor_probe_errors_total{reason="timeout"}[5m])
+            )
             or on («cluster:», member, op«keep:, LABEL») etcd_monitor:probes_answered:rate5m == 0
-          )
+          ), 0)
       - record: etcd_monitor:probes_failed:rate5m
         expr: |-
           sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_errors_total{
@@ -1417,12 +1416,27 @@ groups:
       - record: etcd_monitor:probes_bad:ratio6h
         expr: |-
           quantile by («cluster:», op«keep:, LABEL») (0.5, sum_over_time(etcd_monitor:probes_bad:rate5m[6h]) / sum_over_time(etcd_monitor:probes:rate5m[6h]))
-      - alert: EtcdProbeLatencyHigh
+      - record: etcd_monitor:probe_latency_high
         expr: |-
           (
             etcd_monitor:probe_latency_seconds:p99 > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="max_latency_seconds"}
             or etcd_monitor:probe_latency_seconds:p99 >= 5
           ) and on («cluster:», member, op«keep:, LABEL») (etcd_monitor:probes_answered:rate5m >= 0.12 or etcd_monitor:probes_slow:rate5m > 1.5 / 300) unless on («cluster:», member, op«keep:, LABEL») etcd_monitor:probes_slow:rate5m < 0.001 * etcd_monitor:probes_answered:rate5m unless on («cluster:», member, op«keep:, LABEL») (etcd_monitor:probes_bad:rate5m < 0.01 * etcd_monitor:probes:rate5m and etcd_monitor:probes_failed:rate5m > 0) unless on («cluster:», member«keep:, LABEL») max_over_time(etcd_monitor_member_defrag_inflight[10m]) == 1
+      - record: etcd_monitor:probe_latency_high:ongoing
+        expr: |-
+          (
+            histogram_quantile(0.99, sum by («cluster:», member, op, le«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds_bucket[2m]))) >= 0
+            or histogram_quantile(0.99, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[2m]))) >= 0
+          ) > bool on («cluster:»«keep:, LABEL») group_left () clamp_max(etcd_monitor:threshold{name="max_latency_seconds"}, 4.999) and on («cluster:», member, op«keep:, LABEL») etcd_monitor:probe_latency_high
+      - alert: EtcdProbeLatencyHigh
+        expr: |-
+          etcd_monitor:probe_latency_high
+          # A single episode ended before the alert was due.
+          unless on («cluster:», member, op«keep:, LABEL») (
+            etcd_monitor:probe_latency_high:ongoing == 0 and etcd_monitor:probe_latency_high:ongoing offset 5m
+            and resets(etcd_monitor:probe_latency_high:ongoing[15m]) == 1
+            and sum_over_time(etcd_monitor:probe_latency_high:ongoing[15m]) <= count_over_time(etcd_monitor:probe_latency_high:ongoing[5m])
+          )
         for: 5m
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: latency_high, type: high_latency}
@@ -1447,10 +1461,17 @@ groups:
           or group by («cluster:», op«keep:, LABEL») (
             rate(etcd_monitor_probe_errors_total[2m]) > 0 and on («cluster:», member, op«keep:, LABEL») etcd_monitor:probes_bad:rate5m > 0
           )
-          # Otherwise their latency decides. The percentile cannot exceed the last bound, 5 s.
+          # Otherwise their latency decides, without members whose timeouts are ignored. The
+          # percentile cannot exceed the last bound, 5 s.
           or on («cluster:», op«keep:, LABEL») (
-            histogram_quantile(0.99, sum by («cluster:», op, le«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds_bucket[2m]))) >= 0
-            or histogram_quantile(0.99, sum by («cluster:», op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[2m]))) >= 0
+            histogram_quantile(0.99, sum by («cluster:», op, le«keep:, LABEL») (
+              rate(etcd_monitor_probe_duration_seconds_bucket[2m])
+              unless on («cluster:», member, op«keep:, LABEL») rate(etcd_monitor_probe_errors_total{reason="timeout"}[2m]) > 0
+            )) >= 0
+            or histogram_quantile(0.99, sum by («cluster:», op«keep:, LABEL») (
+              rate(etcd_monitor_probe_duration_seconds[2m])
+              unless on («cluster:», member, op«keep:, LABEL») rate(etcd_monitor_probe_errors_total{reason="timeout"}[2m]) > 0
+            )) >= 0
           ) > bool on («cluster:»«keep:, LABEL») group_left () clamp_max(etcd_monitor:threshold{name="max_latency_seconds"}, 4.999)
       - record: etcd_monitor:probes_conclusive
         expr: |-
@@ -1885,9 +1906,21 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
-      - alert: EtcdGRPCErrorBudgetBurn
+      - record: etcd_monitor:grpc_errors_high
         expr: |-
           etcd_monitor:grpc_errors:ratio5m > on («cluster:»«keep:, LABEL») etcd_monitor:threshold{name="max_error_ratio"} and on («cluster:»«keep:, LABEL») etcd_monitor:grpc_requests:rate5m > 1
+      - record: etcd_monitor:grpc_errors_high:ongoing
+        expr: |-
+          etcd_monitor:grpc_errors:ongoing and on («cluster:»«keep:, LABEL») etcd_monitor:grpc_errors_high and on («cluster:»«keep:, LABEL») etcd_monitor:threshold{name="max_error_ratio"} > 7.2 * 0.001
+      - alert: EtcdGRPCErrorBudgetBurn
+        expr: |-
+          etcd_monitor:grpc_errors_high
+          # A single episode ended before the alert was due.
+          unless on («cluster:»«keep:, LABEL») (
+            etcd_monitor:grpc_errors_high:ongoing == 0 and etcd_monitor:grpc_errors_high:ongoing offset 5m
+            and resets(etcd_monitor:grpc_errors_high:ongoing[15m]) == 1
+            and sum_over_time(etcd_monitor:grpc_errors_high:ongoing[15m]) <= count_over_time(etcd_monitor:grpc_errors_high:ongoing[5m])
+          )
         for: 5m
         labels: {severity: warning, origin: exporter, kind: grpc_error_budget_burn, type: errors}
         annotations:

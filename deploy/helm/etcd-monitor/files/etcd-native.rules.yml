@@ -637,10 +637,22 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdPeerRoundTripSlow.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
+      - record: etcd_server:heartbeats_late
+        expr: |-
+          max by («cluster:», job, via, instance, pod, member«keep:, LABEL») (increase(etcd_server_heartbeat_send_failures_total«selector:{SELECTOR}»[5m])) > 5
+      - record: etcd_server:heartbeats_late:ongoing
+        expr: |-
+          max by («cluster:», job, via, instance, pod, member«keep:, LABEL») (increase(etcd_server_heartbeat_send_failures_total«selector:{SELECTOR}»[2m])) > bool 1 and on («cluster:», job, instance«keep:, LABEL») etcd_server:heartbeats_late
       - alert: EtcdServerHeartbeatSendFailures
         expr: |-
           max by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
-            increase(etcd_server_heartbeat_send_failures_total«selector:{SELECTOR}»[5m]) > 5
+            etcd_server:heartbeats_late
+            # A single episode ended before the alert was due.
+            unless (
+              etcd_server:heartbeats_late:ongoing == 0 and etcd_server:heartbeats_late:ongoing offset 6m
+              and resets(etcd_server:heartbeats_late:ongoing[15m]) == 1
+              and sum_over_time(etcd_server:heartbeats_late:ongoing[15m]) <= count_over_time(etcd_server:heartbeats_late:ongoing[6m])
+            )
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
         for: 6m
         labels: {severity: warning, origin: native, kind: heartbeat_send_failures, type: high_latency}
@@ -703,12 +715,22 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowApplies.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
+      - record: etcd_server:read_index_slow
+        expr: |-
+          max by («cluster:», job, via, instance, pod, member«keep:, LABEL») (increase(etcd_server_slow_read_indexes_total«selector:{SELECTOR}»[5m])) > 5 unless on («cluster:», job, instance«keep:, LABEL») changes(etcd_server_leader_changes_seen_total«selector:{SELECTOR}»[5m]) > 0 unless on («cluster:», job, instance«keep:, LABEL») etcd_server:quorum_round_trip_seconds > 0.2048
+      - record: etcd_server:read_index_slow:ongoing
+        expr: |-
+          max by («cluster:», job, via, instance, pod, member«keep:, LABEL») (increase(etcd_server_slow_read_indexes_total«selector:{SELECTOR}»[2m])) > bool 1 and on («cluster:», job, instance«keep:, LABEL») etcd_server:read_index_slow
       - alert: EtcdServerSlowReadIndex
         expr: |-
           max by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
-            increase(etcd_server_slow_read_indexes_total«selector:{SELECTOR}»[5m]) > 5
-            unless on («cluster:», job, instance«keep:, LABEL») changes(etcd_server_leader_changes_seen_total«selector:{SELECTOR}»[5m]) > 0
-            unless on («cluster:», job, instance«keep:, LABEL») etcd_server:quorum_round_trip_seconds > 0.2048
+            etcd_server:read_index_slow
+            # A single episode ended before the alert was due.
+            unless (
+              etcd_server:read_index_slow:ongoing == 0 and etcd_server:read_index_slow:ongoing offset 6m
+              and resets(etcd_server:read_index_slow:ongoing[15m]) == 1
+              and sum_over_time(etcd_server:read_index_slow:ongoing[15m]) <= count_over_time(etcd_server:read_index_slow:ongoing[6m])
+            )
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
         for: 6m
         labels: {severity: warning, origin: native, kind: slow_read_index, type: high_latency}
