@@ -16,21 +16,24 @@ const MinPeerSilence = 2 * time.Second
 // Since 3.5, etcd still lists a peer as active long after it has frozen or lost power, so silence counts too.
 // Followers exchange no messages, and etcd does not count their connections' heartbeats by peer. Only a leader
 // can therefore tell that one peer is silent, and only if the replies of another show that it is sending.
+//
+// A peer whose port is closed inbound is listed as inactive, although it works over the connections that it opens.
+// Its messages show that.
 func DisconnectedPeers(before, after Digest) (peers []ID) {
 	hearsNothing := after.Increase(before, DigestPeerReceivedBytes) == Known(0.0)
 	leads := before.Value(DigestIsLeader) == Known(1.0) && after.Value(DigestIsLeader) == Known(1.0)
 
 	earlier := before.byPeer(DigestBytesFromPeer)
-	silent, getsReplies := map[ID]bool{}, false
+	silent, heard, getsReplies := map[ID]bool{}, map[ID]bool{}, false
 	for peer, bytes := range after.byPeer(DigestBytesFromPeer) {
 		increase := CounterIncrease(earlier[peer], bytes)
-		silent[peer] = increase == Known(0.0)
-		getsReplies = getsReplies || increase.Or(0) > 0
+		silent[peer], heard[peer] = increase == Known(0.0), increase.Or(0) > 0
+		getsReplies = getsReplies || heard[peer]
 	}
 
 	for peer, active := range after.byPeer(DigestPeerActive) {
 		ignoresLeader := leads && getsReplies && silent[peer]
-		if active == Known(0.0) || hearsNothing || ignoresLeader {
+		if active == Known(0.0) && !heard[peer] || hearsNothing || ignoresLeader {
 			peers = append(peers, peer)
 		}
 	}

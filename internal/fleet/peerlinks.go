@@ -54,7 +54,8 @@ func (l *peerLinks) record(digests map[cluster.ID]cluster.Digest, fetchInterval 
 	l.readings, l.expires = next, time.Now().Add(3*fetchInterval)
 }
 
-// peers returns the peers that any member is connected to, and those that any member has lost.
+// peers returns the peers that any member is connected to, and those that any member has lost while none gets
+// messages from them.
 func (l *peerLinks) peers() (connected, disconnected []cluster.ID) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -68,7 +69,17 @@ func (l *peerLinks) peers() (connected, disconnected []cluster.ID) {
 		connected = append(connected, cluster.ConnectedPeers(before, latest)...)
 		disconnected = append(disconnected, cluster.DisconnectedPeers(before, latest)...)
 	}
-	return connected, disconnected
+	return connected, slices.DeleteFunc(disconnected, l.sendsMessages)
+}
+
+// sendsMessages reports whether any member has just received messages from the peer. The caller must hold mu.
+func (l *peerLinks) sendsMessages(peer cluster.ID) bool {
+	for _, readings := range l.readings {
+		if cluster.IsTrue(cluster.HeardFrom(readings[0].digest, readings[len(readings)-1].digest, peer)) {
+			return true
+		}
+	}
+	return false
 }
 
 // heard reports whether the member has been running after the given time, according to its peers.

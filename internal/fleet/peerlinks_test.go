@@ -2,6 +2,7 @@ package fleet
 
 import (
 	"fmt"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -119,6 +120,7 @@ func TestPeersSayWhetherMemberIsRunning(t *testing.T) {
 	}{
 		"no metrics":                       {want: unknown},
 		"the leader hears it":              {readers: []reader{{leads: 1, active: 1, fromMember: 1, fromOther: 1}}, want: running},
+		"its peer port is closed inbound":  {readers: []reader{{leads: 1, fromMember: 1, fromOther: 1}, {fromOther: 1}}, want: running},
 		"the leader misses it":             {readers: []reader{{leads: 1, active: 1, fromOther: 1}, {active: 1, fromOther: 1}}, want: dead},
 		"the leader has never heard it":    {readers: []reader{{leads: 1, fromMember: absent, fromOther: 1}}, want: dead},
 		"the leader's disk hangs":          {readers: []reader{{leads: 1, active: 1}}, want: running},
@@ -147,6 +149,12 @@ func TestPeersSayWhetherMemberIsRunning(t *testing.T) {
 
 		if got := links.heard(3, time.Time{}, test.leaderless); got != test.want {
 			t.Errorf("%s: %v, want %v", name, got, test.want)
+		}
+
+		_, disconnected := links.peers()
+		sends := slices.ContainsFunc(test.readers, func(r reader) bool { return r.fromMember > 0 })
+		if lost := append(disconnected, links.unheardByLeader()...); sends && slices.Contains(lost, 3) {
+			t.Errorf("%s: it counts as lost, although its messages arrive", name)
 		}
 	}
 }
