@@ -206,6 +206,18 @@ func (d *Dialer) Certificates(balancers ...string) []cluster.Certificate {
 	})
 }
 
+// SetCertificates replaces the certificates of a URL with those among seen that were presented there.
+func (d *Dialer) SetCertificates(url string, seen []cluster.Certificate) {
+	chain := slices.DeleteFunc(seen, func(c cluster.Certificate) bool { return c.Endpoint != url })
+
+	certs := &d.trust.certificates
+	certs.mu.Lock()
+	defer certs.mu.Unlock()
+	if _, known := certs.byEndpoint[url]; known && len(chain) > 0 {
+		certs.byEndpoint[url] = presented{at: time.Now(), chain: chain}
+	}
+}
+
 // nextToExpire orders valid certificates by their expiry, and puts expired ones after them, the latest first.
 func nextToExpire(a, b cluster.Certificate, now time.Time) int {
 	if a.NotAfter.After(now) && b.NotAfter.After(now) {
@@ -236,8 +248,8 @@ func (d *Dialer) ExpireCertificates(allUp bool) {
 // RefreshCertificates reads the configured files again and repeats the TLS
 // handshake with these addresses, at most once every certificateRefresh. It
 // returns without waiting for the handshakes. Certificates of other endpoints are
-// dropped.
-func (d *Dialer) RefreshCertificates(addresses []Address) {
+// dropped, except those of the URLs in keep.
+func (d *Dialer) RefreshCertificates(addresses []Address, keep ...string) {
 	certs := &d.trust.certificates
 	certs.mu.Lock()
 	due := time.Since(certs.read) > certificateRefresh && !certs.queued
@@ -256,7 +268,7 @@ func (d *Dialer) RefreshCertificates(addresses []Address) {
 	certs.files = files
 
 	gone := func(url string) bool {
-		return !slices.ContainsFunc(addresses, func(a Address) bool { return a.URL == url })
+		return !slices.Contains(keep, url) && !slices.ContainsFunc(addresses, func(a Address) bool { return a.URL == url })
 	}
 	maps.DeleteFunc(certs.byEndpoint, func(url string, _ presented) bool { return gone(url) })
 	maps.DeleteFunc(certs.unseen, func(url string, _ cluster.Failure) bool { return gone(url) })

@@ -91,3 +91,28 @@ func TestPeerAddressesExcludeUnsafeURLs(t *testing.T) {
 		t.Errorf("without discovery: %v", all)
 	}
 }
+
+// With a password, members are not discovered, so a member that loses its endpoint has no other address.
+func TestCertificateOfDroppedMemberIsKept(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	e := etcdtest.New(t, etcdtest.Options{Members: 3, TLS: etcdtest.TLS{Client: true}})
+	o := newObserver(t, e.Endpoints(), files(config.TLS{CAFile: e.CA().File}), func(o *Options) { o.Cluster.DiscoverMembers = false })
+	dropped := e.Endpoints()[2]
+	isKept := func() bool {
+		judge(t, o)
+		o.dialer.ExpireCertificates(true)
+		o.RefreshCertificates()
+		return slices.ContainsFunc(o.Certificates(), func(c cluster.Certificate) bool { return c.Endpoint == dropped })
+	}
+	judge(t, o)
+	etcdtest.Eventually(t, startsWithin, "the certificate is seen", isKept)
+
+	e.Member(2).Kill()
+	etcdtest.OK(t, o.SetEndpoints(e.Endpoints()[:2]))
+	for range 3 {
+		if !isKept() {
+			t.Fatal("the certificate is forgotten, although the member will return with it")
+		}
+	}
+}

@@ -4,7 +4,7 @@ package observe
 // fails. This file keeps watching each member's last address until the member leaves etcd's member list.
 //
 // That address may belong to somebody else by now. It never gets a password or a token, and only failures
-// are used, so nothing that responds there can look like a second cluster.
+// and certificates that we trust are used, so nothing that responds there can look like a second cluster.
 
 import (
 	"cmp"
@@ -135,6 +135,25 @@ func (o *Observer) droppedAnswers() (answers []cluster.Answer) {
 	return answers
 }
 
+// droppedURLs returns the last addresses that are no endpoint's URL. Their certificates still count, because the
+// members will return with them. Those that are out of sight do not: we would never see their renewal.
+func (o *Observer) droppedURLs() (all, outOfSight []string) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+
+	for key, last := range o.lastAddresses {
+		if slices.ContainsFunc(o.endpoints, func(e *endpoint) bool { return e.URL == key.url }) {
+			continue
+		}
+
+		all = append(all, key.url)
+		if last.taken || last.failure != nil && !last.failure.NotServing && o.mayBeRunning(key.member, last) {
+			outOfSight = append(outOfSight, key.url)
+		}
+	}
+	return all, outOfSight
+}
+
 // mayBeRunning reports whether the failure at a dropped address may mean only that our way to the member has
 // closed. Its peers know best. Without them, a load balancer is a reason for doubt, because direct access often
 // ends when one is introduced. The caller must hold o.mu.
@@ -160,7 +179,7 @@ func (o *Observer) checkDroppedAddresses() {
 }
 
 func (o *Observer) checkDroppedAddress(key memberURL, last *lastAddress) {
-	a, err := o.askWithoutLogin(key.url)
+	a, certificates, err := o.askWithoutLogin(key.url)
 
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -168,6 +187,9 @@ func (o *Observer) checkDroppedAddress(key memberURL, last *lastAddress) {
 	isMember := a.Identity() == cluster.Identity{Cluster: last.cluster, Member: key.member}
 	if last.failure != nil && last.failure.NotServing {
 		last.failure = nil
+	}
+	if isMember || a.Status == nil && a.Answered() { // Even a rejection follows a handshake that we have verified.
+		o.dialer.SetCertificates(key.url, certificates)
 	}
 
 	switch {
@@ -185,20 +207,20 @@ func (o *Observer) checkDroppedAddress(key memberURL, last *lastAddress) {
 	}
 }
 
-// askWithoutLogin requests the Status and a read at the URL, through a dialer of its own that knows no credentials. The
-// certificates that it sees are not reported either.
-func (o *Observer) askWithoutLogin(url string) (cluster.Answer, error) {
+// askWithoutLogin requests the Status and a read at the URL, through a dialer of its own that knows no credentials. It also
+// returns the certificates that this dialer has seen.
+func (o *Observer) askWithoutLogin(url string) (cluster.Answer, []cluster.Certificate, error) {
 	anonymous := o.opts.Cluster
 	anonymous.Auth = config.Auth{}
 	dialer, err := o.opts.newDialer(anonymous)
 	if err != nil {
-		return cluster.Answer{}, err
+		return cluster.Answer{}, nil, err
 	}
 	defer dialer.Close()
 
 	conn, err := dialer.Dial(etcd.Address{URL: url})
 	if err != nil {
-		return cluster.Answer{}, err
+		return cluster.Answer{}, nil, err
 	}
 	defer conn.Close()
 
@@ -209,10 +231,10 @@ func (o *Observer) askWithoutLogin(url string) (cluster.Answer, error) {
 	a.Status, a.StatusFailure = conn.StatusUntil(ctx)
 	if f := a.StatusFailure; !a.Answered() {
 		a.Read = cluster.Read{Outcome: cluster.ReadFailed, Failure: *f, Took: f.After}
-		return a, nil
+		return a, nil, nil
 	}
 
 	// etcd checks for a leader, and waits for its quorum, before it rejects a read without a login.
 	a.Read = conn.ConfirmingRead(clientv3.WithRequireLeader(ctx))
-	return a, nil
+	return a, dialer.Certificates(), nil
 }

@@ -217,7 +217,9 @@ func (o *Observer) Certificates() []cluster.Certificate {
 			balancers = append(balancers, e.URL)
 		}
 	}
-	return o.dialer.Certificates(balancers...)
+
+	_, outOfSight := o.droppedURLs()
+	return slices.DeleteFunc(o.dialer.Certificates(balancers...), func(c cluster.Certificate) bool { return slices.Contains(outOfSight, c.Endpoint) })
 }
 
 // RefreshCertificates starts a background check of the certificates at all endpoints, metrics URLs
@@ -227,7 +229,8 @@ func (o *Observer) RefreshCertificates() {
 	for _, u := range o.opts.Cluster.MetricsURLs {
 		addresses = append(addresses, etcd.Address{URL: u})
 	}
-	o.dialer.RefreshCertificates(append(addresses, o.peerAddresses()...))
+	dropped, _ := o.droppedURLs()
+	o.dialer.RefreshCertificates(append(addresses, o.peerAddresses()...), dropped...)
 }
 
 // peerAddresses returns the members' TLS peer addresses. We monitor their certificates because the
