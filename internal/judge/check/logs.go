@@ -110,6 +110,7 @@ const (
 	OfClients      = "clients"         // the connections are known not to be between members
 	NotConnected   = "not connected"   // connections to a peer time out, or have no route
 	NameUnresolved = "name unresolved" // the host name of a peer does not resolve
+	BetweenLogs    = "between logs"    // the logs differ from each other in their cluster IDs
 )
 
 // FollowsProbes reports whether etcd-monitor's own requests can make etcd log the message that this check
@@ -151,6 +152,9 @@ func (l Logs) Beside(e *Evidence) (findings []Finding, notes []string) {
 	for i, f := range l.Findings {
 		if f.ID == AlarmActive && alarmIsActive(v, f.Detail) {
 			continue // The live findings already include this alarm.
+		}
+		if f.Detail == BetweenLogs && v.Up {
+			continue // The notes say which logs are not from the running cluster.
 		}
 		if f.Severity == cluster.Info && f.ID.FollowsProbes() && !v.Start.IsZero() {
 			continue

@@ -38,7 +38,9 @@ func (a *Analysis) findings() []Finding {
 	forced, forcedEarlier := a.reportForcedStarts()
 
 	explained := func(f Finding) bool { return a.explainedByCertificates(f) || explainedByStops(f, urgent) }
-	return slices.Concat(urgent, forced, named, minor, slices.DeleteFunc(unknown, explained), forcedEarlier, a.reportClientErrors())
+	return slices.Concat(
+		urgent, forced, a.reportSeparateClusters(urgent), named, minor, slices.DeleteFunc(unknown, explained), forcedEarlier, a.reportClientErrors(),
+	)
 }
 
 // explainedByStops reports whether the elections or waits in f can be explained by a member that had stopped.

@@ -156,6 +156,15 @@ var messageRules = []messageRule{
 		},
 	},
 	{
+		id: check.CertificateExpired, generic: true, text: "The other side rejects the certificate of the program that logged this: " +
+			"it has expired, or a clock is wrong.",
+		phrases: []string{"remote error: tls: expired certificate", "alert certificate expired"},
+	},
+	{
+		id: check.CertificateExpired, generic: true, text: "The certificate that the other side presented has expired, or a clock is wrong.",
+		phrases: []string{"x509: certificate has expired"},
+	},
+	{
 		id: check.CertificateExpired, generic: true, text: "A certificate has expired, or a clock is wrong.",
 		phrases: []string{"certificate has expired", "expired certificate"},
 	},

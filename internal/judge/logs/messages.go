@@ -63,6 +63,27 @@ func containsAny(text []byte, phrases ...string) bool {
 	return slices.ContainsFunc(phrases, func(phrase string) bool { return bytes.Contains(text, []byte(phrase)) })
 }
 
+// containsPhrase is like containsAny for text in lower case, but a phrase of several words must not begin inside a
+// word, as "lease not found" does in "release not found".
+func containsPhrase(text []byte, phrases []string) bool {
+	isLetter := func(b byte) bool { return 'a' <= b && b <= 'z' }
+	return slices.ContainsFunc(phrases, func(phrase string) bool {
+		for from := 0; ; from++ {
+			i := bytes.Index(text[from:], []byte(phrase))
+			if i < 0 {
+				return false
+			}
+
+			from += i
+			followsEscape := from > 1 && text[from-2] == '\\' // such as \n in a quoted error
+			insideWord := from > 0 && isLetter(text[from-1]) && isLetter(phrase[0]) && !followsEscape
+			if !insideWord || !strings.Contains(phrase, " ") {
+				return true
+			}
+		}
+	})
+}
+
 // lowerPhrases holds the phrases of each rule in lower case.
 var lowerPhrases = func() [][]string {
 	all := make([][]string, len(messageRules))
@@ -85,7 +106,7 @@ func matchRule(text []byte, aboutEtcd bool) *messageRule {
 
 	text = bytes.ToLower(text)
 	for i := range messageRules {
-		if m := &messageRules[i]; (aboutEtcd || !m.generic) && containsAny(text, lowerPhrases[i]...) {
+		if m := &messageRules[i]; (aboutEtcd || !m.generic) && containsPhrase(text, lowerPhrases[i]) {
 			return m
 		}
 	}

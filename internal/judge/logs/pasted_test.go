@@ -157,3 +157,15 @@ func TestShortLeaseErrorIsRecognisedOnlyForEtcd(t *testing.T) {
 		t.Errorf("found %q in another service's line", got)
 	}
 }
+
+func TestPhraseDoesNotBeginInsideAWord(t *testing.T) {
+	for text, want := range map[string]bool{
+		"etcd: release not found":                  false,
+		"etcd: release not found: lease not found": true,
+		`etcd said:\nlease not found`:              true,
+	} {
+		if rule := matchRule([]byte(text), true); (rule != nil) != want {
+			t.Errorf("%q matches %+v", text, rule)
+		}
+	}
+}

@@ -5,7 +5,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcdlog"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
@@ -88,4 +90,50 @@ func (p *problem) certificateDetails(all []*problem) (text string) {
 		text += " That is why the member cannot join."
 	}
 	return text
+}
+
+// maxHolders is the number of expired certificates that one finding names.
+const maxHolders = 4
+
+// holder is the side that presented a certificate. The zero value is the member that logged the line.
+type holder struct{ role, address, peerID string }
+
+// addHolder records whose certificate a line calls expired, if the line shows that.
+func (p *problem) addHolder(e *etcdlog.Entry, text []byte, ofPeers bool) {
+	var h holder
+	switch caller, peer := callerOf(e), e.Text("remote-peer-id"); {
+	case containsAny(text, "remote error"): // The other side has rejected ours.
+	case containsAny(text, "grpc: "): // The member's HTTP gateway connects to the member itself.
+	case len(peer) > 0:
+		h = holder{role: "peer", peerID: truncateText(peer)}
+	case len(e.Text("address")) > 0:
+		h = holder{role: "peer", address: masked(e.Text("address"))}
+	case caller.IsValid() && ofPeers:
+		h = holder{role: "peer", address: caller.String()}
+	case caller.IsValid():
+		h = holder{role: "client", address: caller.String()}
+	default:
+		return
+	}
+
+	if len(p.holders) < maxHolders && !slices.Contains(p.holders, h) {
+		p.holders = append(p.holders, h)
+	}
+}
+
+// describeHolders returns a sentence that says whose certificates have expired, or "".
+func (p *problem) describeHolders(members *memberTracker) string {
+	if len(p.holders) == 0 {
+		return ""
+	}
+
+	return " It was presented by " + display.List(lists.Map(p.holders, func(h holder) string {
+		switch {
+		case h.peerID != "":
+			return "member " + members.peerLabel(h.peerID)
+		case h.address != "":
+			return "the " + h.role + " at " + printable(h.address)
+		}
+		return p.member.canonical().nounPhrase() + " itself"
+	})) + "."
 }

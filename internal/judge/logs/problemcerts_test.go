@@ -44,3 +44,18 @@ func TestPeerCertificateErrorIsReportedAsRootCause(t *testing.T) {
 		t.Errorf("a client is blamed: %s", ids(r))
 	}
 }
+
+func TestExpiredCertificateIsAttributed(t *testing.T) {
+	const expired = `,"error":"tls: failed to verify certificate: x509: certificate has expired or is not yet valid"`
+	for want, log := range map[string]string{
+		"by the client at 10.0.0.9.": line(1, "warn", "rejected connection on client endpoint", `,"remote-addr":"10.0.0.9:4000"`+expired),
+		"by the peer at 10.0.0.2.":   line(1, "warn", "rejected connection on peer endpoint", `,"remote-addr":"10.0.0.2:4000"`+expired),
+		"by member bb.":              line(1, "warn", "prober detected unhealthy status", `,"remote-peer-id":"bb"`+expired),
+		" itself.": line(1, "warn", "rejected connection on peer endpoint",
+			`,"remote-addr":"10.0.0.2:4000","error":"remote error: tls: expired certificate"`),
+	} {
+		if r := explain(t, log); !strings.HasSuffix(r.Summary, want) {
+			t.Errorf("got %q, want %q at its end", r.Summary, want)
+		}
+	}
+}

@@ -43,6 +43,7 @@ func (a *Analysis) reportProblems() (urgent, minor []Finding) {
 			f, shown = a.liveProblemFinding(p, all)
 		}
 
+		f.Text += p.describeHolders(&a.members)
 		if shown && f.Severity == cluster.Critical {
 			urgent = append(urgent, f)
 		} else if shown {

@@ -96,6 +96,7 @@ type problem struct {
 	quotedEntry     int64    // the sequence number of that line
 	truncated       bool     // the error in the quoted line is truncated
 	precedingErrors []string // the preceding errors, if the quoted line gives no reason
+	holders         []holder // whose certificates have expired
 
 	// These fields are used only for the log of a running Process.
 	recurrence recurrence
@@ -247,6 +248,10 @@ func (a *Analysis) recordProblem(t *problemType, m *member, e *etcdlog.Entry, te
 		}
 		p.recurrence.observe(e.Time)
 		p.caller, p.uptime = callerOf(e), min(e.Time.Sub(m.startedAt.at), time.Hour)
+	}
+
+	if t.id == check.CertificateExpired {
+		p.addHolder(e, text, ofPeers)
 	}
 
 	p.count++
