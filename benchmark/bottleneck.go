@@ -149,9 +149,9 @@ func explainNoBottleneck(r Report) Bottleneck {
 	case len(unchecked) > 0:
 		b.Evidence = append([]string{"nothing that was measured is at its limit"}, unchecked...)
 	case !keptUp:
-		b.Evidence = []string{"nothing that was measured is at its limit, so more clients or connections may increase the throughput"}
+		b.Evidence = []string{"nothing that was measured is at its limit, so more clients or connections may increase the throughput", unknownCPULimits(r)}
 	case r.missedP99():
-		b.Evidence = []string{"etcd kept up with the offered rate, but no limit was found that explains the missed p99 target"}
+		b.Evidence = []string{"etcd kept up with the offered rate, but no limit was found that explains the missed p99 target", unknownCPULimits(r)}
 	default:
 		b.What, b.Evidence = "none", []string{"etcd kept up with the offered rate, and nothing that was measured is at its limit"}
 	}
@@ -161,6 +161,13 @@ func explainNoBottleneck(r Report) Bottleneck {
 		b.Evidence = append(b.Evidence, "this host's CPU was "+percent(busy)+" busy, so other programs may have delayed the run")
 	}
 	return b
+}
+
+// unknownCPULimits gives the figures to compare with containers' CPU limits. GOMAXPROCS does not show those: Go
+// rounds a limit up, to at least 2, and before 1.25 ignores it.
+func unknownCPULimits(r Report) string {
+	busiest := slices.MaxFunc(r.Server.Members, func(a, b MemberReport) int { return cmp.Compare(*a.CPUCores, *b.CPUCores) })
+	return fmt.Sprintf("CPU limits are unknown: %s used %.2f cores, and this process %.2f", busiest.Member, *busiest.CPUCores, r.clientCores())
 }
 
 func diskIsBusy(_ Report, m MemberReport) (string, float64) {

@@ -83,6 +83,9 @@ func TestBottleneckIsIdentifiedFromMetrics(t *testing.T) {
 		{name: "reads that need no peer", want: "unknown", change: func(m *MemberReport, _ *Report) { m.PeerP25 = v(0.0512) }},
 
 		{name: "a busy member", want: "cpu", change: func(m *MemberReport, _ *Report) { m.CPUCores = v(3.9) }},
+		{name: "a member that may be at a limit of one core", want: "unknown", says: "CPU limits are unknown: m0 used 0.99 cores", change: func(m *MemberReport, _ *Report) {
+			m.CPUCores, m.CPULimit = v(0.99), v(2)
+		}},
 		{name: "a busy client", want: "client", change: func(_ *MemberReport, r *Report) { r.Server.Client.CPUSeconds = v(39) }},
 		{name: "the client fills a shared host", want: "client", change: func(m *MemberReport, r *Report) {
 			r.Server.Client.SameHost, r.Server.Client.CPUSeconds, m.CPUCores = true, v(20), v(1.9)

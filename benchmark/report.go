@@ -306,7 +306,7 @@ type ServerReport struct {
 type ClientReport struct {
 	CPUSeconds *float64 `json:"cpu_seconds"`
 	CPUPerOp   *float64 `json:"cpu_seconds_per_operation"`
-	Cores      int      `json:"cores"` // available to this process
+	Cores      int      `json:"cores"` // this process's GOMAXPROCS: a container's limit may be lower
 	// HostBusy is the fraction of this host's CPU in use, by any process.
 	HostBusy *float64 `json:"host_busy_ratio"`
 	SameHost bool     `json:"same_host"`
@@ -329,7 +329,7 @@ type MemberReport struct {
 	// of etcd's probes also include the time to open a connection.
 	PeerP25        *float64 `json:"peer_round_trip_p25_seconds"`
 	CPUCores       *float64 `json:"cpu_cores"`       // average number of cores in use
-	CPULimit       *float64 `json:"cpu_limit_cores"` // cores available to the member
+	CPULimit       *float64 `json:"cpu_limit_cores"` // its GOMAXPROCS: a container's limit may be lower
 	Committed      *float64 `json:"proposals_committed"`
 	FailedProposal *float64 `json:"proposals_failed"`
 	SlowApplies    *float64 `json:"slow_applies"`

@@ -181,7 +181,7 @@ func (t *textWriter) server(r Report) {
 		for _, m := range r.Server.Members {
 			rows = append(rows, []string{
 				withRole(m.Member, m.Leader), formatUpperBound(m.FsyncP99), percent(m.FsyncBusy), formatUpperBound(m.CommitP99), formatUpperBound(m.PeerP99),
-				formatCores(m.CPUCores, m.CPULimit), mebibytes(m.DBSizeBytes),
+				formatCores(m.CPUCores), mebibytes(m.DBSizeBytes),
 			})
 		}
 		t.table("member\tfsync p99\tdisk busy\tcommit p99\tpeers p99\tcores\tdatabase", rows)
@@ -193,7 +193,7 @@ func (t *textWriter) server(r Report) {
 		if c.HostBusy != nil {
 			host = "; the host's CPU was " + percent(c.HostBusy) + " busy"
 		}
-		t.line("  this process used %.2f of %d cores, %s per operation%s", *c.CPUSeconds/r.Duration, c.Cores, display.PreciseSeconds(*c.CPUPerOp), host)
+		t.line("  this process used %.2f cores, %s per operation%s", *c.CPUSeconds/r.Duration, display.PreciseSeconds(*c.CPUPerOp), host)
 	}
 
 	if n := r.Server.LeaderChanges; n > 0 {
@@ -214,14 +214,8 @@ func percent(fraction *float64) string {
 	return orDash(fraction, func(f float64) string { return fmt.Sprintf("%.0f %%", 100*f) })
 }
 
-func formatCores(n, limit *float64) string {
-	switch {
-	case n == nil:
-		return "-"
-	case limit == nil:
-		return fmt.Sprintf("%.2f", *n)
-	}
-	return fmt.Sprintf("%.2f of %.0f", *n, *limit)
+func formatCores(n *float64) string {
+	return orDash(n, func(n float64) string { return fmt.Sprintf("%.2f", n) })
 }
 
 func mebibytes(n *int64) string {

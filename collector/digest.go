@@ -57,7 +57,7 @@ var digestFamilies = []*family{
 	gauge("etcd_monitor_member_defrag_inflight", "Whether the member is being defragmented. "+
 		"The member does not respond until defragmentation finishes.", "cluster", "member"),
 	gauge("etcd_monitor_member_start_time_seconds", "When the member's process started, as Unix time. It shifts when the host's clock is adjusted.", "cluster", "member"),
-	gauge("etcd_monitor_member_gomaxprocs", "Number of CPUs that the member's Go runtime may use (GOMAXPROCS). Recent builds of etcd only.", "cluster", "member"),
+	gauge("etcd_monitor_member_gomaxprocs", "The most CPUs that the member's Go runtime may use (GOMAXPROCS). A container's limit may be lower. Recent builds of etcd only.", "cluster", "member"),
 	requestDuration, requestP50, requestP95, requestP99,
 	fsyncFloor, commitFloor, digestTime, digestTruncated, digestError,
 }
