@@ -54,7 +54,7 @@ var (
 var memberFamilies = []*family{
 	memberUp, memberConfigured, memberIsLeader, memberIsLearner, memberHasLeader, memberConfirmed,
 	memberPartition, memberDowngrade, memberRTT, memberInfo, memberUnreachable, memberPermitted, memberAdvertised, membershipChanges,
-	memberStalls, memberLastStall, keyCountDrop, discoverySuccess, discoveredEndpoints, clusterInfo,
+	memberStalls, memberLastStall, keyCountDrop, leases, discoverySuccess, discoveredEndpoints, clusterInfo,
 	memberAcceptsConnections, memberConnectionError, clusterAcceptsConnections,
 }
 
@@ -73,6 +73,7 @@ func collectMembers(s *sink, view *fleet.View) {
 	collectNewConnections(s, view)
 	collectStalls(s, view)
 	collectKeyCountDrop(s, view)
+	collectLeases(s, view)
 	collectLabels(s, view)
 	if d := view.Discovery; d != nil {
 		s.add(discoverySuccess, boolToFloat(d.OK), d.Source)

@@ -146,7 +146,7 @@ func quotas(v cluster.Verdict, metrics map[cluster.ID]float64) map[cluster.ID]cl
 // withHistory adds data that outlive a round: an observed election, growth,
 // latency windows, and a hash comparison.
 func (v view) withHistory() view {
-	v.KeysLost = cluster.Known[int64](1200)
+	v.KeysLost, v.Leases = cluster.Known[int64](1200), cluster.Known(150.0)
 	v.Stalls = map[cluster.ID]fleet.Stalls{v.Verdict.Members[0].ID: {
 		Total: map[cluster.StallCause]uint64{cluster.StallDisk: 2}, Last: cluster.Stall{Length: 6 * time.Second},
 	}}

@@ -99,7 +99,9 @@ func (f *diagnoseFlags) run(ctx context.Context, stdout, stderr io.Writer) error
 	awaitExporter := f.askExporter(ctx, file, monitor)
 	defer awaitExporter()
 
-	reports, err := f.observe(ctx, reporter{monitor: monitor, connections: connections, logEvidence: logEvidence, observedSince: observedSince, hosts: hosts})
+	reports, err := f.observe(ctx, reporter{
+		monitor: monitor, connections: connections, logEvidence: logEvidence, observedSince: observedSince, hosts: hosts, awaitExporter: awaitExporter,
+	})
 	if err != nil {
 		return err
 	}
@@ -265,6 +267,8 @@ type reporter struct {
 	hosts map[string]*localCluster
 	// hashErrors maps a cluster name to the error from its hash comparison. It is nil unless --hash was given.
 	hashErrors map[string]string
+	// awaitExporter returns what the exporter on this host has seen, by cluster name. It is nil if none is asked.
+	awaitExporter func() map[string]*diagnose.Exporter
 }
 
 // reports builds a diagnostic report for each cluster in views.
@@ -281,6 +285,10 @@ func (r reporter) reports(ctx context.Context, views []fleet.View) []diagnose.Re
 		in := diagnose.Input{
 			View: v, Config: printable, Connection: r.connections[name].With(printable),
 			Compared: r.hashErrors != nil, HashFailure: r.hashErrors[name], Logs: r.logEvidence,
+		}
+
+		if r.awaitExporter != nil {
+			in.FromExporter = r.awaitExporter()[name].Findings
 		}
 
 		if h := r.hosts[name]; h != nil {

@@ -63,13 +63,11 @@ func TestDiagnoseShowsStallsThatOnlyTheExporterSaw(t *testing.T) {
 			time.Sleep(time.Minute)
 		}
 
-		const caution = "Caution: The exporter reports: Member fake-0 stalled 3 times"
-		if out := diagnosis(t, cli.ExitOK, asInAlerts, caution, "(3 such events since 00:00:"); strings.Contains(out, "NEXT STEPS") {
-			t.Error("the exporter's findings have added steps")
-		}
+		const stalled = "Member fake-0 stalled 3 times"
+		diagnosis(t, exitDegraded, asInAlerts, stalled, "(3 such events since 00:00:", "NEXT STEPS")
 
 		underAnotherName := "--endpoints=" + members.Server(0).URL
-		diagnosis(t, cli.ExitOK, underAnotherName+" --web.listen-address=:9379", caution)
+		diagnosis(t, exitDegraded, underAnotherName+" --web.listen-address=:9379", stalled)
 		diagnosis(t, cli.ExitOK, underAnotherName, "Caution: Member fake-0 has had 3 long disk syncs", "no exporter responds there")
 	})
 }

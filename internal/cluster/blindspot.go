@@ -40,12 +40,13 @@ const (
 	SubjectWriteProbe      Subject = "write_probe"
 	SubjectWatch           Subject = "watch"
 	SubjectKubernetes      Subject = "kubernetes"
+	SubjectLeases          Subject = "leases"
 )
 
 // Subjects lists every Subject, in the order in which blind spots are reported.
 var Subjects = []Subject{
 	SubjectEndpoints, SubjectMembers, SubjectStatus, SubjectRead, SubjectLogin, SubjectMemberMetrics,
-	SubjectHash, SubjectPeerCertificate, SubjectWriteProbe, SubjectWatch, SubjectKubernetes,
+	SubjectHash, SubjectPeerCertificate, SubjectWriteProbe, SubjectWatch, SubjectKubernetes, SubjectLeases,
 }
 
 // Causes of blind spots other than a failed request.
@@ -116,6 +117,10 @@ var subjectTexts = map[Subject]blindSpotText{
 	SubjectKubernetes: {
 		"It is not known whether Kubernetes uses the cluster, so its compaction and its API servers are not checked.",
 		"If Kubernetes uses the cluster and authentication is enabled, the user needs permission to read that key.", "",
+	},
+	SubjectLeases: {
+		"The leases cannot be listed, so those from before the members' last start may not be counted.",
+		"If authentication is enabled, the user needs permission to read every key that has a lease.", "",
 	},
 }
 

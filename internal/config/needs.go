@@ -275,7 +275,7 @@ func requireNoDryRun(d *document, path string) string {
 }
 
 // ruleOnlyThresholds lists the keys of the thresholds that only the alerting rules use.
-var ruleOnlyThresholds = []string{"max_leader_changes_per_hour", "max_error_rate", "max_pending_proposals", "watchers", "leases", "memory_bytes"}
+var ruleOnlyThresholds = []string{"max_leader_changes_per_hour", "max_error_rate", "max_pending_proposals"}
 
 // withExportPreconditions makes the thresholds in ruleOnlyThresholds require the Prometheus export and the thresholds
 // collector, because the rules read them from /metrics.

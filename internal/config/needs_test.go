@@ -237,7 +237,7 @@ func TestUnmetPreconditionsCauseWarnings(t *testing.T) {
 		"clusters[].name=a clusters[].endpoints=[http://a:1] clusters[].tls.enabled=true":          "clusters[0].tls.enabled: has no effect: all endpoints are http",
 		"monitoring.watch_interval=1m":                                                             "monitoring.health_check_interval is shorter",
 		"monitoring.hash_interval=1h":                                                              "it needs --collector.hash",
-		"monitoring.thresholds.leases=5":                                                           "it needs --collector.thresholds",
+		"monitoring.thresholds.max_pending_proposals=5":                                            "it needs --collector.thresholds",
 		"monitoring.thresholds.min_available_nodes=1":                                              "",
 		"logging.file.max_backups=1":                                                               "logging.output is stderr, not file",
 		"api.cors.enabled=true":                                                                    "it needs api.cors.allowed_origins",

@@ -31,6 +31,7 @@ func (m *monitor) blindSpots(v *View, cfg config.Cluster, sched Schedule) []clus
 	_, kubernetesKnown := v.Kubernetes.Get()
 	spots = slices.DeleteFunc(spots, func(b cluster.BlindSpot) bool {
 		return b.Subject == cluster.SubjectKubernetes && (kubernetesKnown || !sched.Digest) ||
+			b.Subject == cluster.SubjectLeases && !sched.Digest ||
 			b.Subject == cluster.SubjectWriteProbe && (!sched.Probe.Enabled || !sched.Probe.Write)
 	})
 	return cluster.SortedBlindSpots(spots)
@@ -113,7 +114,7 @@ type blindSpotLogger struct {
 
 // expectedBlindSpots are common behind a firewall or with an etcd user that has no roles. They are
 // logged at info level instead of as warnings.
-var expectedBlindSpots = []cluster.Subject{cluster.SubjectPeerCertificate, cluster.SubjectKubernetes}
+var expectedBlindSpots = []cluster.Subject{cluster.SubjectPeerCertificate, cluster.SubjectKubernetes, cluster.SubjectLeases}
 
 // update logs the blind spots that have appeared or disappeared since the last call.
 func (l *blindSpotLogger) update(log *slog.Logger, spots []cluster.BlindSpot) {

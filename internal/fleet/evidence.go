@@ -15,9 +15,9 @@ func (v *View) Evidence(now time.Time) *check.Evidence {
 		Configured: v.Configured, Endpoints: v.Endpoints, PeerPorts: v.PeerPorts, NewConnections: v.NewConnections,
 		Digests: v.currentDigests(), Quotas: v.Quotas, Growth: v.Growth, Defragmenting: v.Defragmenting,
 		Disks: v.Disks, FewSyncs: v.FewSyncs, Reads: linearizableReadLatencies(v), LastReads: v.lastReads,
-		Stalls: recentStalls(v.Stalls), Mark: v.Mark,
+		Stalls: recentStalls(v.Stalls), Restarts: v.Restarts, Mark: v.Mark,
 		Clients: map[cluster.ID][]cluster.Rate{}, SlowWatchers: map[cluster.ID]float64{},
-		Kubernetes: v.Kubernetes, Compaction: v.compaction(),
+		Leases: v.Leases, Kubernetes: v.Kubernetes, Compaction: v.compaction(),
 		Certificates: v.Certificates, Backups: v.Backups.evidence(),
 	}
 

@@ -49,6 +49,7 @@ type monitor struct {
 	pauses       *background.Pauses // pauses of this process; shared by all monitors
 
 	keyCounts keyCountTracker
+	leases    leaseTracker
 
 	refs sync.WaitGroup // counts the callers and background tasks that are using the monitor
 
@@ -219,6 +220,7 @@ func (m *monitor) record(r observe.Round) {
 	m.observer.CheckPeerPorts(&v, schedule.PeerPorts)
 	if !t.outOfOrder() {
 		m.lastState = m.lastState.next(v)
+		m.causes.recordOutages(&v)
 	}
 }
 
@@ -246,6 +248,7 @@ func (m *monitor) view(v cluster.Verdict) View {
 	view.FewSyncs, view.Stalls = m.readings.fewSyncs(cutoff), m.stalls.all()
 	view.anyGrowth, view.Defragmenting = sum.AnyGrowth, m.defragmenting(cutoff)
 	view.KeysLost = m.keyCounts.lost(now, now.Sub(cutoff))
+	view.Leases = m.leases.since(cutoff)
 	if !v.Start.IsZero() {
 		view.SnapshotAge = now.Sub(v.Start)
 	}
@@ -276,14 +279,13 @@ func (m *monitor) view(v cluster.Verdict) View {
 
 	view.BlindSpots = m.blindSpots(&view, cfg, schedule)
 	view.addLatencies(sum.Latency, labels)
-	view.lastReads = m.causes.lastReads(&view)
+	view.lastReads, view.Restarts = m.causes.lastReads(&view), m.causes.restarts(now)
 
 	view.Health = check.Assess(view.Evidence(now))
 	view.Cause = m.causes.explain(&view, cluster.IsTrue(m.terms.changed(now.Add(-causeWindow), v.Term)), now)
 	if view.Cause != nil {
 		view.Health = view.Health.With(check.CauseFindings(view.Cause, now)...)
 	}
-	view.Health = m.causes.addCrashLoops(view.Health, &v, now)
 	view.Health = m.throttling.addFindings(view.Health)
 
 	if finished, _ := m.store.Latest(); finished.Start.Equal(v.Start) {

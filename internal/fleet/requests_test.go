@@ -25,15 +25,15 @@ func TestSlowWritesFindingStartsEndsAndExpires(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		s := newScheduleRig(t, 1, true)
 		s.members.SetMetricsText(s.activity.Metrics() + fmt.Sprintf(putDurations, true, 90, 90) + fmt.Sprintf(putDurations, false, 0, 30))
-		after := func(pause time.Duration) (cluster.RequestLatency, []check.Finding) {
+		after := func(pause time.Duration, reasons ...check.ID) (cluster.RequestLatency, []check.Finding) {
 			time.Sleep(pause)
-			s.wantReasons()
+			s.wantReasons(reasons...)
 			view := s.Latest()[0]
 			others := func(f check.Finding) bool { return f.ID != check.WritesSlow }
 			return view.Usage[view.Verdict.Members[0].ID].RequestLatencies()[0], slices.DeleteFunc(view.Health.Findings, others)
 		}
 
-		writes, findings := after(20 * time.Second)
+		writes, findings := after(20*time.Second, check.WritesSlow)
 		for q, want := range map[float64]float64{0.5: 1.024 * 60 / 90, 0.95: 1.024 * 1.8, 0.99: 1.024 * 1.96} {
 			if got := writes.Quantile(q).Or(0); math.Abs(got-want) > 1e-9 {
 				t.Errorf("quantile %v is %v, want %v", q, got, want)

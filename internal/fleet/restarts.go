@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/cause"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
@@ -17,8 +18,19 @@ type restartHistory struct {
 	readAt time.Time
 	cpu    float64
 
+	started     cluster.Opt[float64] // the start time of the current process, which identifies it
+	startedSeen time.Time            // when we first read that
+
 	stoppedAfter time.Time   // when the previous process was last seen
 	noticed      []time.Time // the latest restarts, oldest first
+
+	isDown  bool
+	outages []time.Time // when the latest outages began, oldest first, except those that the process survived
+}
+
+// withLatest appends a time, and keeps as many as it takes to show a crash loop.
+func withLatest(times []time.Time, at time.Time) []time.Time {
+	return append(times[max(len(times)+1-cause.CrashLoopRestarts, 0):], at)
 }
 
 // record reports whether the digest comes from a new process. baseline is an earlier digest, and may be empty.
@@ -31,7 +43,14 @@ func (h *restartHistory) record(baseline, d cluster.Digest) bool {
 	restarted := cpu < h.cpu || cause.Restarted(baseline, d)
 	if restarted {
 		h.stoppedAfter = h.readAt
-		h.noticed = append(h.noticed[max(len(h.noticed)+1-cause.CrashLoopRestarts, 0):], d.At)
+		h.noticed = withLatest(h.noticed, d.At)
+	}
+
+	started := d.Value(cluster.DigestStartTime)
+	if started.OK && started == h.started && !restarted {
+		h.outages = slices.DeleteFunc(h.outages, func(at time.Time) bool { return !at.Before(h.startedSeen) && at.Before(d.At) })
+	} else {
+		h.started, h.startedSeen = started, d.At
 	}
 
 	h.noticed = slices.DeleteFunc(h.noticed, func(at time.Time) bool { return d.At.Sub(at) > time.Hour })
@@ -44,22 +63,39 @@ func (h *restartHistory) noticedSince(t time.Time) bool {
 	return len(h.noticed) > 0 && !h.noticed[len(h.noticed)-1].Before(t)
 }
 
-// addCrashLoops returns the health with a finding for each member that keeps restarting.
-func (c *causeTracker) addCrashLoops(h check.Health, v *cluster.Verdict, now time.Time) check.Health {
+// recordOutages notes the members that have gone down since the previous round.
+func (c *causeTracker) recordOutages(v *cluster.Verdict) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	restarts := map[string][]time.Time{}
 	for i := range v.Members {
-		if a := c.byMember[v.Members[i].ID]; a != nil && len(a.restarts.noticed) > 0 {
-			restarts[v.Members[i].Label] = a.restarts.noticed
+		up, known := v.Members[i].Up.Get()
+		if !known {
+			continue
+		}
+
+		h := &c.activityOf(v.Members[i].ID).restarts
+		if !up && !h.isDown {
+			h.outages = withLatest(h.outages, v.Start)
+		}
+		h.isDown = !up
+	}
+}
+
+// restarts counts the restarts of the last hour, for the members that have had any.
+func (c *causeTracker) restarts(now time.Time) map[cluster.ID]check.Restarts {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	all := map[cluster.ID]check.Restarts{}
+	inLastHour := func(at time.Time) bool { return now.Sub(at) <= time.Hour }
+	for id, a := range c.byMember {
+		r := check.Restarts{InMetrics: lists.Count(a.restarts.noticed, inLastHour), Outages: lists.Count(a.restarts.outages, inLastHour)}
+		if r != (check.Restarts{}) {
+			all[id] = r
 		}
 	}
-
-	if found := check.RestartFindings(restarts, now); len(found) > 0 {
-		return h.With(found...)
-	}
-	return h
+	return all
 }
 
 // succession remembers which member was the leader before the last election.

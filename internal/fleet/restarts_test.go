@@ -7,7 +7,6 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/cause"
-	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
 // Leadership passes from a to b in the third interval, while one member's metrics are missing.
@@ -60,12 +59,11 @@ func TestOnlyRestartOfLeaderExplainsElection(t *testing.T) {
 			t.Errorf("%s: got %+v, want %s with %q", name, got, test.kind, test.text)
 		}
 
-		v := &cluster.Verdict{Members: []cluster.Member{{ID: test.member, Label: labels[test.member]}}}
-		if found := tracker.addCrashLoops(check.Health{}, v, now).Findings; (len(found) > 0) != test.loops {
-			t.Errorf("%s: the crash loops are %+v", name, found)
+		if r := tracker.restarts(now)[test.member]; (r.InMetrics >= cause.CrashLoopRestarts) != test.loops {
+			t.Errorf("%s: the restarts are %+v", name, r)
 		}
-		if found := tracker.addCrashLoops(check.Health{}, v, now.Add(time.Hour)).Findings; len(found) > 0 {
-			t.Errorf("%s: an hour later, the crash loops are %+v", name, found)
+		if r := tracker.restarts(now.Add(time.Hour))[test.member]; r.InMetrics >= cause.CrashLoopRestarts {
+			t.Errorf("%s: an hour later, the restarts are %+v", name, r)
 		}
 	}
 }

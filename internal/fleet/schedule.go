@@ -158,6 +158,7 @@ func (m *monitor) refreshDigests(ctx context.Context, interval time.Duration) bo
 		m.links.record(m.metrics.Digests(), fetchInterval)
 	}
 	m.checkKeyCount()
+	m.countLeases(ctx)
 	due := m.kubernetesDue.Load() || time.Since(m.kubernetesCheckedAt) >= kubernetesRefresh
 	if len(digests) > 0 && due {
 		m.detectKubernetes(ctx)

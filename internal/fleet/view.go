@@ -59,6 +59,12 @@ type View struct {
 	// KeysLost is the number of keys lost in a recent sharp drop, or 0 if there was no drop.
 	KeysLost cluster.Opt[int64]
 
+	// Leases is the number of leases. It is unknown unless they could be listed, and a member's metrics are recent.
+	Leases cluster.Opt[float64]
+
+	// Restarts omits the members that have not restarted in the last hour.
+	Restarts map[cluster.ID]check.Restarts
+
 	// Cause explains current or recent slowness. It is nil if the cluster has not been slow.
 	Cause *cause.Verdict
 

@@ -10,7 +10,7 @@ import (
 // from 0.
 var methods = []string{
 	"Maintenance/Status", "KV/Range", "Cluster/MemberList", "Auth/Authenticate",
-	"Maintenance/HashKV", "KV/Put", "Lease/LeaseGrant", "Lease/LeaseRevoke",
+	"Maintenance/HashKV", "KV/Put", "Lease/LeaseGrant", "Lease/LeaseRevoke", "Lease/LeaseLeases",
 }
 
 // counters count calls by service and method.

@@ -66,11 +66,19 @@ func readPrefix(r io.Reader) (uint32, error) {
 	return binary.BigEndian.Uint32(prefix[1:]), nil
 }
 
+// A partialDecoder reads a message of any size, and keeps only part of it.
+type partialDecoder interface {
+	decode(message io.Reader, size int64) error
+}
+
 // decodeUpTo reads one message of at most limit bytes. It returns io.EOF if there is none.
 func decodeUpTo(r io.Reader, message any, limit int) error {
 	size, err := readPrefix(r)
 	if err != nil {
 		return err
+	}
+	if partial, ok := message.(partialDecoder); ok {
+		return partial.decode(io.LimitReader(r, int64(size)), int64(size))
 	}
 	if int64(size) > int64(limit) {
 		return status.Errorf(codes.ResourceExhausted, "received message larger than max (%d vs. %d)", size, limit)

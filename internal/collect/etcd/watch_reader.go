@@ -21,7 +21,7 @@ const (
 	watchPartSize = 64 << 10
 )
 
-var errMalformed = status.Error(codes.Internal, "decode the response: it is not a watch response")
+var errMalformed = status.Error(codes.Internal, "decode the response: it is malformed")
 
 // watchReader decodes the responses of a watch while they arrive. It discards the values and returns the rest in
 // parts, so that the memory it needs does not depend on the size of a response.

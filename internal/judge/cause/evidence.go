@@ -78,7 +78,7 @@ type Load struct {
 
 // loadMetrics lists the metrics that LoadBetween reads from a digest.
 var loadMetrics = []string{
-	cluster.DigestWALFsync, cluster.DigestBackendCommit, cluster.DigestCPU, cluster.DigestGOMAXPROCS,
+	cluster.DigestWALFsync, cluster.DigestBackendCommit, cluster.DigestCPU, cluster.DigestGOMAXPROCS, cluster.DigestStartTime,
 	cluster.DigestProposalsCommitted, cluster.DigestProposalsPending, cluster.DigestPuts, cluster.DigestPutBytes,
 	cluster.DigestRanges, cluster.DigestRangeSeconds, cluster.DigestClientSentBytes, cluster.DigestWatchEvents, cluster.DigestSlowApplies,
 	cluster.DigestDefrag, cluster.DigestDefragInflight, cluster.DigestHashSeconds, cluster.DigestCompactionPauseMillis,

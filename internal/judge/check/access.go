@@ -26,25 +26,25 @@ var access = subject{name: Access, detectors: []func(*detectorRun){findMissingPe
 	{
 		ID: LoginRejected, Meaning: "etcd requires a login, and our credentials are missing or wrong.", Needs: []Source{ClientAPI},
 		Explains: unknownStateEffects, Steps: logIn,
-		Alert: CatchAll,
+		Traits: Advisory, Alert: CatchAll,
 	},
 	{
 		ID: LoginUnanswered, Meaning: "etcd requires a login but has neither accepted nor rejected our credentials.", Needs: []Source{ClientAPI},
 		Explains: unknownStateEffects, Steps: investigateSlowLogin,
-		Alert: CatchAll,
+		Traits: Advisory, Alert: CatchAll,
 	},
 	{
 		ID: StatusDenied, Meaning: "Our user is not permitted to read the status or the member list.", Needs: []Source{ClientAPI},
 		Explains: unknownStateEffects,
 		Steps: grantRoot("In this release, only root can read the status or the member list. " +
 			"In 3.5.32, 3.6.12, 3.7.0 and later, any user can. Log in as a user with the root role, upgrade etcd, or grant that role:"),
-		Alert: CatchAll,
+		Traits: Advisory, Alert: CatchAll,
 	},
 	{
 		ID: HashDenied, Meaning: "Our user is not permitted to read the hashes of the members' data.",
 		Needs: []Source{ClientAPI}, Explains: []ID{DataNotCompared},
-		Steps: grantRoot("Comparing data requires the root role in every release. Run this check as a user with that role, or grant the role:"),
-		Alert: CatchAll,
+		Steps:  grantRoot("Comparing data requires the root role in every release. Run this check as a user with that role, or grant the role:"),
+		Traits: Advisory, Alert: CatchAll,
 	},
 }}
 

@@ -105,7 +105,7 @@ func (f Finding) raisesCatchAll() bool {
 // HasExplanations reports whether Explain might return anything, so that callers can skip it for a healthy cluster.
 func (h Health) HasExplanations() bool {
 	return slices.ContainsFunc(h.Findings, func(f Finding) bool {
-		return !f.Remark || f.raisesCatchAll() || f.ID.Check().Subject == Backup || f.ID == MonitorThrottled
+		return !f.Remark || f.raisesCatchAll() || f.ID == MonitorThrottled
 	})
 }
 

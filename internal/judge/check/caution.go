@@ -10,8 +10,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// cautionFor returns a caveat to show next to the cluster's health state, or "" if there is none. Only some
-// findings affect that state, so the caveat points out any other evidence that casts doubt on "healthy".
+// cautionFor returns a caveat to show next to the cluster's health state, or "" if there is none. It points out
+// evidence that casts doubt on "healthy", but is too old or too weak to change it.
 func cautionFor(h Health, e *Evidence) string {
 	if h.State != cluster.Healthy {
 		return h.Caution()

@@ -10,6 +10,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
 // Certificates groups the checks on TLS certificates.
@@ -39,10 +40,10 @@ var (
 var certificates = subject{name: Certificates, detectors: []func(*detectorRun){findExpiry, findMismatches}, checks: []Check{
 	{
 		ID: CertificateExpired, Meaning: "A certificate has expired.", Needs: []Source{Handshakes, Log},
-		Traits: DecidesHealth, Alert: "EtcdCertificateExpiring", Explains: handshakeFailureEffects, Steps: renewCertificate,
+		Alert: "EtcdCertificateExpiring", Explains: handshakeFailureEffects, Steps: renewCertificate,
 	},
 	{
-		ID: CertificateExpiring, Meaning: "A certificate expires soon.", Needs: []Source{Handshakes}, Traits: DecidesHealth,
+		ID: CertificateExpiring, Meaning: "A certificate expires soon.", Needs: []Source{Handshakes},
 		Thresholds: []string{config.ThresholdCertificateWarning, config.ThresholdCertificateCritical}, Alert: "EtcdCertificateExpiring", Steps: renewCertificate,
 	},
 	{
@@ -64,7 +65,7 @@ var certificates = subject{name: Certificates, detectors: []func(*detectorRun){f
 			"During a CA rotation, each file must contain both CAs. "+
 			"A host with a separate CA needs the cluster's CA first, then new certificates:",
 			"openssl x509 -noout -fingerprint -sha256 -in FILE"),
-		Traits: StableText, Alert: CatchAll,
+		Traits: Advisory | StableText, Alert: CatchAll,
 	},
 }}
 
@@ -129,13 +130,24 @@ func fixOurSettingsFirst(ours, ofEtcd string, commands ...string) func(*Situatio
 // Mismatch reports whether the finding is about a certificate with the wrong name, key usage or CA, as
 // opposed to its expiry.
 func (f Finding) Mismatch() bool {
-	return f.ID.Check().Subject == Certificates && !f.ID.Has(DecidesHealth)
+	return f.ID == CertificateWrongName || f.ID == CertificateWrongUsage || f.ID == CertificateOtherCA
 }
+
+// PlaceOf names the file or endpoint at which a certificate was seen.
+func PlaceOf(c cluster.Certificate) string {
+	if isPinned(c) {
+		return "a file used by the etcd process"
+	}
+	return cmp.Or(c.File, cluster.SafeEndpoint(c.Endpoint))
+}
+
+// isPinned reports whether we have only a descriptor of the certificate's file, which no other program can open.
+func isPinned(c cluster.Certificate) bool { return strings.HasPrefix(c.File, host.OwnFDPrefix) }
 
 func findExpiry(s *detectorRun) {
 	soonest := slices.SortedStableFunc(slices.Values(s.Certificates), func(x, y cluster.Certificate) int { return x.NotAfter.Compare(y.NotAfter) })
 	for _, c := range soonest {
-		left, where := c.NotAfter.Sub(s.Now), cmp.Or(c.File, cluster.SafeEndpoint(c.Endpoint))
+		left, where := c.NotAfter.Sub(s.Now), PlaceOf(c)
 		const expiring = "The certificate %s of %s expires in %s."
 		worst := cluster.Critical
 		if c.Kind == "peer" && len(s.Verdict.List) == 1 { // A single member does not use its peer certificate until a member is added.
@@ -153,7 +165,8 @@ func findExpiry(s *detectorRun) {
 		default:
 			continue
 		}
-		f.Detail, f.certMember, f.isServerCert = c.Subject+" of "+where, s.presenterOf(c), c.Kind == "server"
+		f.Detail = c.Subject + " of " + cmp.Or(c.File, where) // as in the alert's labels
+		f.certMember, f.isServerCert = s.presenterOf(c), c.Kind == "server"
 		f.alertTexts = expiryAlertTexts(f.ID, c)
 		f.peersUnaffected = s.peersUnaffected(c)
 		f.isPeerCert = strings.HasPrefix(c.Kind, "peer")
@@ -308,7 +321,7 @@ func describeUntrustedIssuer(c cluster.Certificate, all []cluster.Certificate) s
 	issuer := describeCA(c.Issuer, c.IssuerKeyID)
 	for _, ca := range all {
 		if ca.Kind == "ca" && ca.Subject == c.Issuer {
-			return fmt.Sprintf("was issued by %s, not by %s in %s: these are two CAs with the same name.", issuer, describeCA(ca.Subject, ca.KeyID), ca.File)
+			return fmt.Sprintf("was issued by %s, not by %s in %s: these are two CAs with the same name.", issuer, describeCA(ca.Subject, ca.KeyID), PlaceOf(ca))
 		}
 	}
 	return "was issued by " + issuer + ", which is not among the CAs that we trust."
@@ -370,6 +383,9 @@ func renewCertificate(s *Situation, f Finding) []display.Step {
 	c := slices.MinFunc(issued, func(a, b cluster.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
 	showFile := "openssl x509 -noout -subject -issuer -dates -in " + display.ShellQuote(c.File)
 	switch {
+	case isPinned(c):
+		return singleStep("Renew the certificate the same way it was issued. It is among the files of etcd's own settings, or next to them. " +
+			"If it is a CA certificate, first make all members and clients trust both the old and the new CA.")
 	case c.Kind == "ca":
 		return singleStep("This is a CA certificate. Make all members and clients trust both the old and the new CA, "+
 			"which requires restarting each member. Only then renew the certificates that the old CA issued:", showFile)

@@ -79,12 +79,14 @@ type Trait uint
 
 // The traits that a check can have.
 const (
-	// DecidesHealth marks findings whose severity determines the health state and the exit code when they are
-	// observed live.
-	DecidesHealth Trait = 1 << iota
-	// Cause marks findings that are reported as faults rather than as remarks, although they do not change
-	// the health state.
+	// Advisory marks findings that leave the health as it is, because they are about etcd-monitor or another
+	// cluster, or about a risk that working clusters commonly have.
+	Advisory Trait = 1 << iota
+	// Cause marks findings that explain slowness. They are reported as faults, but rest on a few seconds, so it
+	// is their symptoms that decide the health.
 	Cause
+	// Remembered marks findings that only a running exporter can have, and which diagnose therefore takes over from it.
+	Remembered
 	// Outage marks findings about missing members, which must be dealt with before anything else.
 	Outage
 	// Connection marks the symptoms of members that cannot reach each other, or that we cannot reach.

@@ -17,6 +17,7 @@ const Clients Subject = "Clients"
 const (
 	WatchersSlow     ID = "watchers_slow"
 	ManyWatchers     ID = "many_watchers"
+	LeaseExplosion   ID = "lease_explosion"
 	MembersIdle      ID = "members_idle"
 	StreamsExhausted ID = "streams_exhausted"
 )
@@ -29,10 +30,12 @@ const (
 	idleFraction = 0.05
 )
 
-var clients = subject{name: Clients, detectors: []func(*detectorRun){eachMember(findSlowWatchers), findIdleMembers, eachMember(findExhaustedStreams), eachMember(findManyWatchers)}, checks: []Check{
+var clients = subject{name: Clients, detectors: []func(*detectorRun){
+	eachMember(findSlowWatchers), findIdleMembers, eachMember(findExhaustedStreams), eachMember(findManyWatchers), findManyLeases,
+}, checks: []Check{
 	{
 		ID: WatchersSlow, Meaning: "Watchers on a member have been lagging for minutes.", Needs: []Source{MemberMetrics},
-		Traits: DecidesHealth, Alert: "EtcdSlowWatchers", Kinds: []string{"slow_watchers"},
+		Traits: Remembered, Alert: "EtcdSlowWatchers", Kinds: []string{"slow_watchers"},
 	},
 	{
 		ID: MembersIdle, Meaning: "Some voting members are carrying nearly all the client load.", Needs: []Source{MemberMetrics},
@@ -49,7 +52,11 @@ var clients = subject{name: Clients, detectors: []func(*detectorRun){eachMember(
 		Thresholds: []string{config.ThresholdWatchers}, Runbook: "EtcdWatcherExplosion",
 	},
 	ruleOnlyCheck("watcher_explosion", "EtcdWatcherExplosion", "The number of watchers has doubled within a day, or has been growing for days."),
-	ruleOnlyCheck("lease_explosion", "EtcdLeaseExplosion", "There are too many leases."),
+	{
+		ID: LeaseExplosion, Meaning: "The cluster has more leases than the configured limit.", Needs: []Source{MemberMetrics},
+		Thresholds: []string{config.ThresholdLeases}, Alert: "EtcdLeaseExplosion",
+		Limits: "If the leases cannot be listed, only those granted since a member started are counted.",
+	},
 	ruleOnlyCheck("grpc_error_budget_burn", "EtcdGRPCErrorBudgetBurn", "Many requests are failing."),
 	ruleOnlyCheck("grpc_errors_slow_burn", "EtcdGRPCErrorsSlowBurn", "Too many requests have failed over several hours."),
 	ruleOnlyCheck("apiserver_writes_failing", "EtcdAPIServerWritesFailing", "The API server's writes are failing."),
@@ -131,5 +138,17 @@ func findManyWatchers(s *detectorRun, m *cluster.Member) {
 		"If their number keeps growing on few streams, a client is not cancelling its watches.", m.Label, watchers, s.limit(config.ThresholdWatchers))
 	if streams, known := s.Digests[m.ID].Value(cluster.DigestWatchStreams).Get(); known {
 		f.Figures = append(f.Figures, fmt.Sprintf("watch streams: %.0f", streams))
+	}
+}
+
+func findManyLeases(s *detectorRun) {
+	var atLeast float64
+	for _, d := range s.Digests {
+		atLeast = max(atLeast, cluster.NetLeases(d).Or(0))
+	}
+
+	if leases := s.Leases.Or(atLeast); s.exceeds(leases, config.ThresholdLeases) {
+		s.add(LeaseExplosion, cluster.Warning, "", "The cluster has at least %.0f leases, above the limit of %.0f. "+
+			"A client may be creating leases without revoking them.", leases, s.limit(config.ThresholdLeases))
 	}
 }

@@ -22,25 +22,25 @@ const (
 var data = subject{name: Data, detectors: []func(*detectorRun){findInconsistency, findLowerRevision, eachMember(findDivergedMember)}, checks: []Check{
 	{
 		ID: DataInconsistent, Meaning: "Members have different hashes at the same revision.", Needs: []Source{ClientAPI, Log},
-		Traits: DecidesHealth | Consistency, Alert: "EtcdDataInconsistent", Steps: repairInconsistentData,
+		Traits: Consistency, Alert: "EtcdDataInconsistent", Steps: repairInconsistentData,
 	},
 	{
 		ID: DataNotCompared, Meaning: "A requested data comparison is incomplete.", Needs: []Source{ClientAPI},
-		Traits: DecidesHealth, Runbook: "EtcdDataInconsistent",
-		Steps: fixedStep("Repeat the comparison when all members are responding. If authentication is enabled, the comparison requires the root role."),
+		Runbook: "EtcdDataInconsistent",
+		Steps:   fixedStep("Repeat the comparison when all members are responding. If authentication is enabled, the comparison requires the root role."),
 	},
 	{
 		ID: RevisionUnconfirmed, Meaning: "A member returned a lower revision than the cluster had reached, but did not answer the read that would confirm it.",
-		Needs: []Source{ClientAPI}, Traits: DecidesHealth, Alert: "EtcdRevisionWentBack", Steps: fixedStep(compareRevisionsText, showRevisions),
+		Needs: []Source{ClientAPI}, Alert: "EtcdRevisionWentBack", Steps: fixedStep(compareRevisionsText, showRevisions),
 		AlertDiffers: "Because the alert pages, it waits until the lower revision is confirmed.",
 	},
 	{
 		ID: RevisionWentBack, Meaning: "The whole cluster's revision went backwards.", Needs: []Source{ClientAPI},
-		Traits: DecidesHealth | Consistency, Alert: "EtcdRevisionWentBack", Limits: revisionTTLNote, Steps: restartWatchers,
+		Traits: Consistency | Remembered, Alert: "EtcdRevisionWentBack", Limits: revisionTTLNote, Steps: restartWatchers,
 	},
 	{
 		ID: MemberDataDiffers, Meaning: "A member's revision is inconsistent with the others.", Needs: []Source{ClientAPI},
-		Traits: DecidesHealth | Consistency, Alert: "EtcdMemberDataDiffers", Limits: revisionTTLNote,
+		Traits: Consistency, Alert: "EtcdMemberDataDiffers", Limits: revisionTTLNote,
 		Explains: []ID{DataInconsistent}, Steps: replaceDivergedMember,
 	},
 	ruleOnlyCheck("keys_fell", "EtcdKeysFell", "The number of keys dropped sharply."),

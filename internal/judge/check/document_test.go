@@ -20,7 +20,7 @@ This page lists the checks for etcd clusters, their hosts, logs and monitoring. 
 
 Each check has an ID that never changes. The same ID appears in ` + "`diagnose`, `explain`, `top`" + `, the status page, the API, ` +
 	"the operator, the messages of refused operations and the `code` label of `etcd_monitor_cluster_finding`. " +
-	`[Diagnosis](diagnose.md#findings) explains how to read findings.
+	`[Diagnosis](diagnose.md#findings) explains how to read findings, and how they decide the health.
 
 This page is generated from ` + "`internal/judge/check`" + `. The first steps shown are for an example cluster with members m1 to m3; ` +
 	`etcd-monitor adapts them to the situation it finds. [Alerts](alerts.md) lists the thresholds of the alerting rules.
@@ -85,8 +85,8 @@ func writeSubject(page *strings.Builder, checks []check.Check) {
 
 func writeEntry(page *strings.Builder, c check.Check) {
 	fmt.Fprintf(page, "\n### %s\n\n%s", c.ID, c.Meaning)
-	if c.ID.Has(check.DecidesHealth) {
-		page.WriteString(" This finding affects the health status.")
+	if c.ID.Has(check.Advisory | check.Cause) {
+		page.WriteString(" This finding does not affect the health status.")
 	}
 	page.WriteString("\n\n")
 

@@ -34,6 +34,7 @@ type Evidence struct {
 	FewSyncs map[cluster.ID]cluster.Syncs   // recent syncs that are too few for the percentiles in Disks
 	Reads    map[cluster.ID]cluster.Latency // latency of linearizable reads
 	Stalls   map[cluster.ID][]cluster.Stall // oldest first
+	Restarts map[cluster.ID]Restarts
 	// LastReads holds the latency of the most recent linearizable reads that each member answered. Unlike
 	// Reads, it excludes timeouts and counts a stall only once. It is empty for a member whose reads are
 	// failing.
@@ -45,6 +46,7 @@ type Evidence struct {
 	// Clients holds each member's request rates by etcd client library version, once they have been measured.
 	Clients      map[cluster.ID][]cluster.Rate
 	SlowWatchers map[cluster.ID]float64 // number of watchers that have been lagging for minutes
+	Leases       cluster.Opt[float64]   // unknown unless they could be listed
 	Kubernetes   cluster.Opt[bool]
 	Compaction   cluster.Opt[cluster.Compaction] // known only if Kubernetes compacts the cluster
 

@@ -53,7 +53,7 @@ type Finding struct {
 	// Detectors leave these notes for the later stages.
 	forConclude
 	forCondense
-	forCaution
+	forHealth
 	forAdvise
 	aboutCertificate
 }
@@ -80,9 +80,9 @@ type forCondense struct {
 	mergedIDs      []ID
 }
 
-// forCaution holds what qualifies the health state and the failure tolerance without changing the state.
-type forCaution struct {
-	latentFailure bool // the member works now, but may fail at its next restart or connection
+// forHealth holds what qualifies the health state and the failure tolerance.
+type forHealth struct {
+	mayBeHarmless bool // nothing shows that a client or a member is affected, now or after a restart
 	needsCaution  bool // the finding is only a remark, but "healthy" would be misleading without it
 	mayBeRunning  bool // the process exists, so the member may be voting even though it does not respond to us
 }
@@ -109,9 +109,25 @@ type aboutCertificate struct {
 	isAutoTLS       bool   // etcd made the certificate itself
 }
 
-// decidesHealth reports whether the finding affects the cluster's health state. Findings from a log never do,
-// because a log describes the past.
-func (f Finding) decidesHealth() bool { return f.ID.Has(DecidesHealth) && f.Source != Log }
+// healthSeverity returns what the finding means for the cluster's health, which is Info if it means nothing.
+func (f Finding) healthSeverity() cluster.Severity {
+	isPast := f.hasEnded() || f.Source == Log
+	if isPast || f.mayBeHarmless || f.ID.Has(Advisory|Cause) {
+		return cluster.Info
+	}
+
+	// Scripts hold back reboots while a cluster is unhealthy, which these risks alone must not cause. If one
+	// takes effect, there is a finding about the outage too.
+	isHostFlaw := f.Source == Host && f.ID != MemberStopped && f.ID != OutOfDiskSpace
+	isRisk := isHostFlaw || f.ID.Check().Subject == Versions
+	if f.Severity == cluster.Critical && isRisk || f.ID.Has(HarmfulAtStart) {
+		return cluster.Warning
+	}
+	return f.Severity
+}
+
+// decidesHealth reports whether the finding keeps the cluster from being healthy.
+func (f Finding) decidesHealth() bool { return f.healthSeverity() != cluster.Info }
 
 func (f Finding) hasEnded() bool { return !f.Ended.IsZero() }
 
@@ -124,18 +140,13 @@ func (f Finding) showsWhyItStopped() bool {
 	return f.Source == Log && !f.hasEnded() && (f.ID.Has(StopsMember) || f.Severity == cluster.Critical && !f.ID.Has(Cause))
 }
 
-// affectsClients reports whether the finding affects clients, now or after the next restart, even though it
-// does not affect the health state.
-func (f Finding) affectsClients() bool {
-	switch subject := f.ID.Check().Subject; {
-	case f.hasEnded(), f.decidesHealth(), f.Severity == cluster.Info, f.Severity == cluster.SeverityUnknown, subject == Versions:
+// logShowsHarm reports whether a log shows a problem that affects clients, now or after the next restart.
+func (f Finding) logShowsHarm() bool {
+	subject := f.ID.Check().Subject
+	if f.Source != Log || f.hasEnded() || f.Severity == cluster.Info || subject == Versions {
 		return false
-	case f.Source == Host:
-		return f.latentFailure || f.Severity == cluster.Critical || f.ID == RootCertificateSet
-	case f.Source == Log:
-		return f.Severity == cluster.Critical || f.Detail == OfClients || subject == Certificates || f.ID == ErrorSurvived
 	}
-	return f.latentFailure
+	return f.Severity == cluster.Critical || f.Detail == OfClients || subject == Certificates || f.ID == ErrorSurvived
 }
 
 // canAffect reports whether the finding can affect the given member. An empty member means the whole cluster.

@@ -40,9 +40,13 @@ func (h Health) With(more ...Finding) Health {
 	return h
 }
 
-// Reasons returns the findings that keep the cluster from being healthy, worst first.
+// Reasons returns the findings that keep the cluster from being healthy, worst first. Each has the severity
+// that it has for the cluster.
 func (h Health) Reasons() []Finding {
 	reasons := lists.Filter(h.Findings, Finding.decidesHealth)
+	for i := range reasons {
+		reasons[i].Severity = reasons[i].healthSeverity()
+	}
 
 	slices.SortStableFunc(reasons, func(a, b Finding) int {
 		return cmp.Or(a.Severity.Compare(b.Severity), catalogueIndex[a.ID]-catalogueIndex[b.ID])
@@ -66,10 +70,10 @@ func (h Health) Summary() string {
 	return reasons[0].Text
 }
 
-// Caution describes a problem that affects clients, now or at the next restart, but is not reflected in the
-// cluster's state. It returns "" if there is none, or if the cluster is unhealthy anyway.
+// Caution describes a problem in a log that affects clients, now or at the next restart, but is not reflected in
+// the cluster's state. It returns "" if there is none, or if the cluster is unhealthy anyway.
 func (h Health) Caution() string {
-	i := slices.IndexFunc(h.Findings, Finding.affectsClients)
+	i := slices.IndexFunc(h.Findings, Finding.logShowsHarm)
 	if i < 0 || h.State == cluster.Unhealthy {
 		return ""
 	}
@@ -93,12 +97,12 @@ func (h Health) mayHaveUnseenVoters() bool {
 	return slices.ContainsFunc(h.Findings, func(f Finding) bool { return f.ID == NoFaultTolerance && f.mayBeRunning })
 }
 
-// stateOf returns the state implied by the worst finding that affects health and matches the filter.
+// stateOf returns the state implied by the worst finding that matches the filter.
 func stateOf(findings []Finding, chosen func(Finding) bool) cluster.HealthState {
 	worst := cluster.Info
 	for _, f := range findings {
-		if f.Severity.Compare(worst) < 0 && f.decidesHealth() && chosen(f) {
-			worst = f.Severity
+		if severity := f.healthSeverity(); severity.Compare(worst) < 0 && chosen(f) {
+			worst = severity
 		}
 	}
 	return worst.State()

@@ -45,7 +45,7 @@ var onHostOnly = []Source{Host}
 
 var thisHost = subject{name: ThisHost, checks: slices.Concat([]Check{
 	{
-		ID: MemberStopped, Meaning: "A member on this host is not running.", Needs: onHostOnly, Traits: DecidesHealth | Outage,
+		ID: MemberStopped, Meaning: "A member on this host is not running.", Needs: onHostOnly, Traits: Outage,
 		Runbook: "EtcdMemberDown", Explains: notRunningEffects, Steps: startAgain,
 	},
 	{
@@ -54,26 +54,26 @@ var thisHost = subject{name: ThisHost, checks: slices.Concat([]Check{
 	},
 	{
 		ID: NoEtcdHere, Meaning: "The Kubernetes distribution on this host does not store its data in etcd.", Needs: onHostOnly,
-		Traits: DecidesHealth, Runbook: "platforms", Steps: fixedStep("To check etcd on another host, specify it with --endpoints."),
+		Runbook: "platforms", Steps: fixedStep("To check etcd on another host, specify it with --endpoints."),
 	},
 	{
-		ID: HostDenied, Meaning: "Only root can read a member's files.", Needs: onHostOnly, Traits: DecidesHealth,
+		ID: HostDenied, Meaning: "Only root can read a member's files.", Needs: onHostOnly,
 		Steps: fixedStep("Run this command as root:", "sudo etcd-monitor diagnose"),
 	},
 	{
 		ID: NoAcceptedCertificate, Meaning: "A member requires a client certificate but accepts none of those on its host.", Needs: onHostOnly,
-		Traits: DecidesHealth, Runbook: "etcd-permissions#certificate-authentication",
+		Runbook: "etcd-permissions#certificate-authentication",
 		Steps: fixedStep("Specify a client certificate. If the member's CA file does not contain its clients' CA, "+
 			"restore the right file instead and restart the member:", "etcd-monitor diagnose --cert=FILE --key=FILE"),
 	},
 	{
-		ID: OtherMemberHere, Meaning: "This host has a member that does not belong to the cluster in the report.", Needs: onHostOnly,
+		ID: OtherMemberHere, Meaning: "This host has a member that does not belong to the cluster in the report.", Needs: onHostOnly, Traits: Advisory,
 		Steps: fixedStep("To check that member's cluster, specify it with --endpoints."),
 	},
 	{
 		ID: ClusterNotChosen, Meaning: "No endpoint was specified, and the cluster that was found may be the wrong one, " +
 			"because another is not running.",
-		Needs: onHostOnly, Traits: DecidesHealth, Runbook: "diagnose#cluster-selection", Steps: chooseCluster,
+		Needs: onHostOnly, Runbook: "diagnose#cluster-selection", Steps: chooseCluster,
 	},
 	{
 		ID: WrongIdentity, Meaning: "A stopped member would start as another one: it is a copy of a running member, " +
@@ -126,7 +126,7 @@ var thisHost = subject{name: ThisHost, checks: slices.Concat([]Check{
 	},
 	{
 		ID: OutOfDiskSpace, Meaning: "A running member on this host has no room for its next WAL file, or for its database to grow.",
-		Needs: onHostOnly, Traits: DecidesHealth, Limits: "The WAL's disk needs 64 MB, the database's disk 256 KiB, and both a free inode.",
+		Needs: onHostOnly, Limits: "The WAL's disk needs 64 MB, the database's disk 256 KiB, and both a free inode.",
 		Runbook: "EtcdAlarmActive#a-disk-is-full", Steps: fixedStep(freeSpaceText, "df -h", "df -i"),
 	},
 	{

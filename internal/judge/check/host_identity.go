@@ -72,7 +72,6 @@ func (s *Situation) joinsFromHere(entry cluster.ID) bool {
 func (in *inspection) wrongIdentity(e *Evidence) (_ Finding, found bool) {
 	stored, original := in.Data.Stored.Or(host.Stored{}), in.identity.Original
 	f := Finding{ID: WrongIdentity, Severity: cluster.Warning, Source: Host, Member: in.label()}
-	f.latentFailure = true
 
 	switch {
 	case in.identity.Standing == host.Copy:

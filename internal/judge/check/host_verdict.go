@@ -149,8 +149,11 @@ func (h Health) OnHost(here *host.Host, e *Evidence, logged []Finding, voters cl
 	}
 
 	hintAtForcedStart(h.Findings, &e.Verdict)
-	for i, f := range h.Findings { // On a member's host, we see the peer ports as that member does.
-		h.Findings[i].latentFailure = f.latentFailure || (f.ID == PeerPortClosed && len(here.Members) > 0 && len(e.Verdict.List) > 1 && !here.Members[0].OwnNetwork)
+	seesPeersAsMember := len(here.Members) > 0 && len(e.Verdict.List) > 1 && !here.Members[0].OwnNetwork
+	for i, f := range h.Findings {
+		if f.ID == PeerPortClosed && seesPeersAsMember {
+			h.Findings[i].mayBeHarmless = false
+		}
 	}
 	return h.With(clusterChoiceFindings(here, e, h.With().State)...)
 }
@@ -277,17 +280,18 @@ func (in *inspection) findings(e *Evidence, size int) (certain, rest []Finding) 
 		case does == breaksPeers && (cutOff || in.isWaitingForPeers(e, size)):
 			f.Severity, f.Claim = cluster.Critical, CannotReachPeers
 		case does == preventsStart, flaw.id.Has(StopsMember):
-			f.Claim, f.latentFailure = WillNotRestart, true
+			f.Claim = WillNotRestart
 		case does == breaksClients:
-			f.Claim, f.latentFailure = MayFailClients, true
+			f.Claim = MayFailClients
 		case (does == breaksPeers || does == breaksPeersAtRestart) && size > 1 && flaw.id != PeersThroughProxy:
-			f.Claim, f.latentFailure = MayLosePeers, true
+			f.Claim = MayLosePeers
 		}
 
 		if flaw.id == DataDiskMissing { // etcd starts with whatever data is in the unmounted directory.
 			f.Claim = MayUseWrongData
 		}
 
+		f.mayBeHarmless = f.Claim == ""
 		f.Text += claimPhrases[f.Claim] + ": " + flaw.clause + "."
 		if f.Severity == cluster.Critical && flaw.effect != mayPreventStart {
 			certain = append(certain, f)

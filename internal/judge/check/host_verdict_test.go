@@ -115,7 +115,7 @@ func TestHostProblemsDetermineHealthState(t *testing.T) {
 		stops check.ID
 	}{
 		{name: "it works", given: running, want: cluster.Healthy},
-		{name: "only its next start fails", given: all(running, flags("--novel=1")), want: cluster.Healthy},
+		{name: "only its next start fails", given: all(running, flags("--novel=1")), want: cluster.Degraded},
 		{name: "the others go on", given: all(othersGoOn, noRoomForALog), want: cluster.Degraded, stops: check.DiskFull},
 		{name: "a certain cause", given: file("key-file", missing), want: cluster.Unhealthy, stops: check.CertificateFiles},
 		{name: "a possible cause", given: twin, want: cluster.Unhealthy},

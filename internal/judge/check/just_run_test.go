@@ -56,27 +56,31 @@ func expectNoCircle(t *testing.T, advised []check.Finding) {
 	}
 }
 
-func TestCautionReportsProblemsAffectingClients(t *testing.T) {
+func TestHostFlawsDegradeAndLogsCaution(t *testing.T) {
 	rejected := check.Finding{ID: check.CertificateOtherCA, Severity: warning, Source: check.Log, Text: "It rejects.", Detail: check.OfClients}
 	ended := rejected
 	ended.Ended = Now
 	logs := func(f check.Finding) hostChange { return func(s *scene) { s.logged = []check.Finding{f} } }
 
 	for name, c := range map[string]struct {
-		given hostChange
-		want  string
+		given           hostChange
+		reason, caution string
 	}{
 		"nothing is wrong":        {given: running},
-		"its next start fails":    {given: all(running, flags("--novel=1")), want: "will fail at its next start"},
+		"its next start fails":    {given: all(running, flags("--novel=1")), reason: "will fail at its next start"},
 		"a harmless change":       {given: all(running, flags("--log-level=warn"))},
-		"its next peer port":      {given: all(running, movedTo("https://192.0.2.1:2390")), want: "may lose its peers"},
+		"its next peer port":      {given: all(running, movedTo("https://192.0.2.1:2390")), reason: "may lose its peers"},
 		"it has no peers to lose": {given: all(running, answers(Healthy), flags("--initial-cluster=m1="+peerURL), movedTo("https://192.0.2.1:2390"))},
-		"it rejects clients":      {given: all(running, logs(rejected)), want: "It rejects."},
+		"it rejects clients":      {given: all(running, logs(rejected)), caution: "It rejects."},
 		"it did":                  {given: all(running, logs(ended))},
 	} {
 		health, _ := newScene(t, c.given).judged()
-		if got := health.Caution(); !strings.Contains(got, c.want) || (got == "") != (c.want == "") || health.State != cluster.Healthy {
-			t.Errorf("%s: %s, %q; want %q", name, health.State, got, c.want)
+		want := cluster.Healthy
+		if c.reason != "" {
+			want = cluster.Degraded
+		}
+		if health.State != want || !strings.Contains(health.Summary(), c.reason) || health.Caution() != c.caution {
+			t.Errorf("%s: %s: %q, with the caution %q", name, health.State, health.Summary(), health.Caution())
 		}
 	}
 }

@@ -29,39 +29,39 @@ var (
 	voterOnlyEffects = slices.Concat(missingVoterEffects, []ID{QuorumUnknown, ToleranceUnknown, ClientsLockedOut})
 )
 
-var members = subject{name: Members, detectors: []func(*detectorRun){findDefragmentations, eachMember(findMemberState), eachMember(findLearner)}, checks: []Check{
+var members = subject{name: Members, detectors: []func(*detectorRun){findDefragmentations, eachMember(findMemberState), eachMember(findLearner), eachMember(findCrashLoop), eachMember(findFewFileDescriptors)}, checks: []Check{
 	{
 		ID: MemberUnstarted, Meaning: "A member was added but has never joined.", Needs: []Source{ClientAPI},
-		Traits: DecidesHealth | Outage | Connection | StableText | AboutJoining, Alert: "EtcdMemberUnstarted",
+		Traits: Outage | Connection | StableText | AboutJoining, Alert: "EtcdMemberUnstarted",
 		Explains: slices.Concat(missingVoterEffects, []ID{QuorumUnknown, CauseUnknown}), Steps: startOrRemove,
 	},
 	{
 		ID: MemberDown, Meaning: "A member that should be reachable, or that a peer has lost too, is not responding.", Needs: []Source{ClientAPI},
-		Traits: DecidesHealth | Outage | Connection | StableText, Alert: "EtcdMemberDown",
+		Traits: Outage | Connection | StableText, Alert: "EtcdMemberDown",
 		Explains: slices.Concat(missingVoterEffects, []ID{CauseUnknown, PeerDown}), Steps: investigateMemberDown,
 	},
 	{
 		ID: DefragRunning, Meaning: "A member is not responding, because it is being defragmented.", Needs: []Source{MemberMetrics},
-		Traits: DecidesHealth | StableText, Alert: "EtcdDefragRunning",
+		Traits: StableText, Alert: "EtcdDefragRunning",
 		Explains: slices.Concat(missingVoterEffects, []ID{Unreachable, QuorumUnknown, ToleranceUnknown, CauseUnknown}),
 		Steps:    fixedStep("Wait until it responds again. Do not restart it, and do not defragment another member."),
 	},
 	{
 		ID: PartitionSuspected, Meaning: "A member is responding but is not part of the quorum.", Needs: []Source{ClientAPI},
-		Traits: DecidesHealth | Connection | StableText, Alert: "EtcdNetworkPartition", Kinds: []string{"network_partition"},
+		Traits: Connection | StableText, Alert: "EtcdNetworkPartition", Kinds: []string{"network_partition"},
 		Explains: slices.Concat(missingVoterEffects, []ID{WritesSlow, CauseUnknown}),
 		Steps: fixedStep("Check which leader the member follows, then test the connections between the peers (port 2380) in both directions:",
 			showStatus),
 	},
 	{
 		ID: MemberUnknown, Meaning: "A member is not returning its status, but there is no proof that it is down.", Needs: []Source{ClientAPI},
-		Traits: DecidesHealth | Outage | Connection | StableText, Explains: []ID{QuorumUnknown, ToleranceUnknown}, Steps: reachAllMembers,
+		Traits: Outage | Connection | StableText, Explains: []ID{QuorumUnknown, ToleranceUnknown}, Steps: reachAllMembers,
 		NoAlert: onlyVisibilityGap,
 	},
 	{
 		ID: MemberUnconfirmed, Meaning: "A member is responding and has a leader but cannot serve linearizable reads.",
 		Needs:  []Source{ClientAPI},
-		Traits: DecidesHealth | Connection | StableText, Explains: []ID{NoFaultTolerance, ToleranceUnknown},
+		Traits: Connection | StableText, Explains: []ID{NoFaultTolerance, ToleranceUnknown},
 		Steps: fixedStep("Check which leader the member follows:", showStatus),
 		Alert: CatchAll,
 	},
@@ -72,7 +72,7 @@ var members = subject{name: Members, detectors: []func(*detectorRun){findDefragm
 	memberRestarting,
 	ruleOnlyCheck("membership_changed", "EtcdMembershipChanged", "A member was added, removed or promoted."),
 	ruleOnlyCheck("revision_lag", "EtcdRevisionLag", "A member is falling behind the others."),
-	ruleOnlyCheck("file_descriptors_near_limit", "EtcdFileDescriptorsNearLimit", "A member is running out of file descriptors."),
+	fileDescriptorsNearLimit,
 }}
 
 // blockedByDefragmentation reports whether a defragmentation is why a member returns no status. The metrics may be

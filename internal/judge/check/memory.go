@@ -35,14 +35,14 @@ var memory = subject{name: Memory, detectors: []func(*detectorRun){eachMember(fi
 	},
 	{
 		ID: MemoryHigh, Meaning: "A member is using more memory than the configured limit.", Needs: []Source{MemberMetrics},
-		Thresholds: []string{config.ThresholdMemory}, Alert: "EtcdMemoryHigh", AlertDiffers: "The alert is a warning, but the finding is only a remark.",
+		Thresholds: []string{config.ThresholdMemory}, Alert: "EtcdMemoryHigh",
 	},
 }}
 
 func findHighMemory(s *detectorRun, m *cluster.Member) {
 	resident, measured := s.Digests[m.ID].Value(cluster.DigestResidentMemory).Get()
 	if measured && s.exceeds(resident, config.ThresholdMemory) {
-		s.add(MemoryHigh, cluster.Info, m.Label, "Member %s is using %s of memory, above the limit of %s.",
+		s.add(MemoryHigh, cluster.Warning, m.Label, "Member %s is using %s of memory, above the limit of %s.",
 			m.Label, display.Bytes(resident), display.Bytes(s.limit(config.ThresholdMemory)))
 	}
 }

@@ -19,13 +19,13 @@ const (
 var newConnections = subject{name: Connections, detectors: []func(*detectorRun){findLockout, eachMember(findFailingConnections)}, checks: []Check{
 	{
 		ID: ClientsLockedOut, Meaning: "No voting member is accepting new connections from us, although an existing connection works.",
-		Needs: []Source{ClientAPI}, Traits: DecidesHealth | StableText, Alert: "EtcdNewConnectionsFailing",
+		Needs: []Source{ClientAPI}, Traits: StableText, Alert: "EtcdNewConnectionsFailing",
 		Steps: fixedStep("Do not restart clients that are still working. On another client's host, check whether the fault affects only etcd-monitor:",
 			"etcdctl endpoint health"),
 	},
 	{
 		ID: ConnectionsFailing, Meaning: "New connections to a member are failing, although an earlier one worked.",
-		Needs: []Source{ClientAPI}, Traits: DecidesHealth | Connection | StableText, Alert: "EtcdNewConnectionsFailing",
+		Needs: []Source{ClientAPI}, Traits: Connection | StableText, Alert: "EtcdNewConnectionsFailing",
 		Limits:   "The exporter connects once a minute and retries a failed attempt after 10 seconds.",
 		Explains: []ID{ClientsLockedOut}, Steps: investigateConnections,
 	},

@@ -26,7 +26,8 @@ var peers = subject{name: Peers, detectors: []func(*detectorRun){eachMember(find
 	{
 		ID: PeerPortClosed, Meaning: "A member is not down, but connections to its peer URL are failing.", Needs: []Source{PeerPorts},
 		Limits: "Firewalls often block clients from all peer ports, " +
-			"so a member is reported only if it has a problem or another member's peer port is open.",
+			"so a member is reported only if it has a problem or another member's peer port is open. " +
+			"It affects the health status only if it is seen from a member's host.",
 		Explains: []ID{MemberUnstarted, PartitionSuspected, MemberUnconfirmed, SlowNetwork, PeerDown}, Runbook: newAddressRunbook, Steps: openPeerPort,
 		Traits: StableText, Alert: CatchAll,
 	},
@@ -114,6 +115,7 @@ func findClosedPeerPort(s *detectorRun, m *cluster.Member) {
 	f := s.add(PeerPortClosed, cluster.Warning, m.Label, "Member %s %s %s %s, as seen from here.",
 		m.Label, state, cmp.Or(peerPortFailureTexts[port.Failure.Reason], "nothing is responding at its peer URL"), cluster.SafeEndpoint(port.URL))
 	f.Figures, f.Detail = []string{cluster.SafeEndpoint(port.Failure.Text)}, string(port.Failure.Reason)
+	f.mayBeHarmless = true // A firewall may let the members through, and not us.
 	f.alertTexts = withReasons("We cannot connect to the peer URL", cluster.EndpointFailure{Failure: *port.Failure})
 }
 

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
@@ -15,6 +16,8 @@ type Inquiry struct {
 	UnlistedPeers []cluster.UnlistedPeer // peers in the local members' settings that are not in the member list
 	// OtherPeers are the peers in those settings that were asked because no quorum was found.
 	OtherPeers []cluster.UnlistedPeer
+
+	FromExporter []Finding // the findings of the exporter on this host
 }
 
 // Diagnosis is everything that a report says about a cluster's health.
@@ -39,13 +42,14 @@ func Diagnose(health Health, s Situation, asked Inquiry) Diagnosis {
 		added = append(added, notCompared(asked.HashFailure))
 	}
 
+	health.Findings = withRemembered(health.Findings, asked.FromExporter)
 	if s.Host == nil {
 		health = health.With(added...)
 	} else {
 		health = health.OnHost(s.Host, e, added, s.Logs.Voters)
 		health = health.withUnlistedPeers(e, asked.UnlistedPeers)
-		health = health.withMemberStates(&e.Verdict)
 	}
+	health = health.withMemberStates(&e.Verdict)
 
 	quoted := withFatalLines(health.Findings, s.Logs)
 	quoted = s.Logs.WithRepeated(quoted)
@@ -59,4 +63,17 @@ func Diagnose(health Health, s Situation, asked Inquiry) Diagnosis {
 		LogNotes:    notes,
 		Site:        s.platform(),
 	}
+}
+
+// withRemembered adds the exporter's findings that a look of a few seconds cannot have, so that both agree on the health.
+func withRemembered(own, fromExporter []Finding) []Finding {
+	all := slices.Clone(own)
+	for _, f := range fromExporter {
+		isKnown := slices.ContainsFunc(own, func(other Finding) bool { return other.ID == f.ID && other.Member == f.Member })
+		if f.ID.Has(Remembered) && f.decidesHealth() && !isKnown {
+			f.Figures = []string{"The exporter on this host reports this."}
+			all = append(all, f)
+		}
+	}
+	return all
 }

@@ -34,18 +34,18 @@ const (
 
 var quorum = subject{name: Quorum, detectors: []func(*detectorRun){findSplit, findQuorum, findStrayEndpoints, findTolerance, findEvenVoters}, checks: []Check{
 	{
-		ID: NotObserved, Meaning: "The first round of requests has not finished.", Needs: []Source{ClientAPI}, Traits: DecidesHealth,
+		ID: NotObserved, Meaning: "The first round of requests has not finished.", Needs: []Source{ClientAPI},
 		Steps:   fixedStep("Wait a few seconds."),
 		NoAlert: onlyVisibilityGap,
 	},
 	{
 		ID: SplitBrain, Meaning: "Two or more leaders are serving linearizable reads simultaneously.", Needs: []Source{ClientAPI},
-		Traits: DecidesHealth | Consistency | StableText, Alert: "EtcdSplitBrain", Explains: []ID{DataInconsistent, MemberDataDiffers},
+		Traits: Consistency | StableText, Alert: "EtcdSplitBrain", Explains: []ID{DataInconsistent, MemberDataDiffers},
 		Steps: fixedStep("Stop all writes to every part of the cluster, then check which leader each member follows:", showStatus),
 	},
 	{
 		ID: ClusterIDMismatch, Meaning: "Endpoints or peers of one cluster have different cluster IDs.", Needs: []Source{ClientAPI, Log},
-		Traits: DecidesHealth | Consistency | StableText, Alert: "EtcdClusterIDMismatch",
+		Traits: Consistency | StableText, Alert: "EtcdClusterIDMismatch",
 		Explains: []ID{QuorumLost, QuorumUnknown, ToleranceUnknown, MemberUnknown, PartitionSuspected, CauseUnknown, MemberWaitsForPeers},
 		Steps: func(s *Situation, f Finding) []display.Step {
 			find := display.Do("Find the member that was started as a new cluster, or restored on its own. "+checkPathsText+
@@ -55,46 +55,46 @@ var quorum = subject{name: Quorum, detectors: []func(*detectorRun){findSplit, fi
 		},
 	},
 	{
-		ID: NotEtcd, Meaning: "The server only emulates etcd, as kine does.", Needs: []Source{ClientAPI}, Traits: DecidesHealth,
+		ID: NotEtcd, Meaning: "The server only emulates etcd, as kine does.", Needs: []Source{ClientAPI},
 		Runbook: "platforms#k3s-and-rke2", Steps: fixedStep("Monitor the database behind that server instead."),
 	},
 	{
-		ID: Unreachable, Meaning: "No endpoint is responding.", Needs: []Source{ClientAPI}, Traits: DecidesHealth | Connection | StableText,
+		ID: Unreachable, Meaning: "No endpoint is responding.", Needs: []Source{ClientAPI}, Traits: Connection | StableText,
 		Alert: "EtcdClusterUnreachable", Kinds: []string{"cluster_unreachable"},
 		Explains: []ID{MemberDown, MemberUnknown, CauseUnknown}, Steps: investigateUnreachable,
 	},
 	{
 		ID: QuorumUnknown, Meaning: "The responses do not show whether the cluster has a quorum.", Needs: []Source{ClientAPI},
-		Traits: DecidesHealth | Outage | Connection | StableText, Runbook: "EtcdMonitorScrapeErrors", Steps: investigateQuorum,
+		Traits: Outage | Connection | StableText, Runbook: "EtcdMonitorScrapeErrors", Steps: investigateQuorum,
 	},
 	{
 		ID: QuorumLost, Meaning: "Members are responding, but no voting member can serve a linearizable read.", Needs: []Source{ClientAPI},
-		Traits: DecidesHealth | Outage | Connection | StableText, Alert: "EtcdQuorumLost", Explains: []ID{WritesSlow},
+		Traits: Outage | Connection | StableText, Alert: "EtcdQuorumLost", Explains: []ID{WritesSlow},
 		Limits: fmt.Sprintf("A read must have waited for %s.", display.Duration(cluster.MinReadWait)), Steps: regainQuorum,
 	},
 	{
 		ID: EndpointNotMember, Meaning: "In a cluster of one or two members, a configured endpoint belongs to no member and is not responding.",
-		Needs: []Source{ClientAPI}, Traits: DecidesHealth | StableText, Alert: "EtcdMemberDown", Explains: []ID{NoFaultTolerance}, Steps: addMemberOrDropEndpoint,
+		Needs: []Source{ClientAPI}, Traits: StableText, Alert: "EtcdMemberDown", Explains: []ID{NoFaultTolerance}, Steps: addMemberOrDropEndpoint,
 	},
 	{
 		ID: MembersUnknown, Meaning: "There is a quorum, but no member is returning the member list.",
-		Needs: []Source{ClientAPI}, Traits: DecidesHealth,
+		Needs:   []Source{ClientAPI},
 		Steps:   fixedStep("Check that the endpoints point directly to the members and that our user is permitted to read this list:", showMembers),
 		NoAlert: onlyVisibilityGap,
 	},
 	{
 		ID: ToleranceUnknown, Meaning: "There is a quorum, but the state of some voting members is unknown.", Needs: []Source{ClientAPI},
-		Traits: DecidesHealth, Steps: reachAllMembers,
+		Steps:   reachAllMembers,
 		NoAlert: onlyVisibilityGap,
 	},
 	{
 		ID: NoFaultTolerance, Meaning: "The quorum will be lost if one more member fails.", Needs: []Source{ClientAPI},
-		Traits: DecidesHealth, Alert: "EtcdNoFaultTolerance", Steps: protectRemainingMembers,
+		Alert: "EtcdNoFaultTolerance", Steps: protectRemainingMembers,
 		AlertDiffers: "The alert excludes two-member clusters, where it would never resolve.",
 	},
 	{
 		ID: TooFewMembers, Meaning: "Fewer voting members are responding than the configuration requires.", Needs: []Source{ClientAPI},
-		Traits: DecidesHealth, Thresholds: []string{config.ThresholdMinAvailableNodes}, Alert: "EtcdNoFaultTolerance", Steps: protectRemainingMembers,
+		Thresholds: []string{config.ThresholdMinAvailableNodes}, Alert: "EtcdNoFaultTolerance", Steps: protectRemainingMembers,
 	},
 	{
 		ID: StrayEndpoint, Meaning: "In a larger cluster, a configured endpoint belongs to no member and is not responding.",

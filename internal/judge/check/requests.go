@@ -27,7 +27,7 @@ const (
 var requests = subject{name: Requests, detectors: []func(*detectorRun){eachMember(findSlowWrites), eachMember(findSlowClientReads)}, checks: []Check{
 	{
 		ID: WritesSlow, Meaning: "Clients' writes or transactions are taking more than a second.", Needs: []Source{MemberMetrics},
-		Traits: Cause | Slowness | AboutLoad, Alert: "EtcdWritesSlow",
+		Traits: Slowness | AboutLoad, Alert: "EtcdWritesSlow",
 		Limits: fmt.Sprintf("A warning if more than %.0f %% of them are slow, and otherwise a remark. "+
 			"It requires etcd 3.7 or `--metrics=extensive`.", 100*maxSlowWriteFraction),
 		AlertDiffers: "The alert waits for ten minutes, because elections and maintenance also delay writes.",

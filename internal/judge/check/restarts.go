@@ -2,9 +2,6 @@ package check
 
 import (
 	"fmt"
-	"maps"
-	"slices"
-	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -15,26 +12,29 @@ import (
 const MemberRestarting ID = "member_restarting"
 
 var memberRestarting = Check{
-	ID: MemberRestarting, Meaning: "A member keeps restarting.", Needs: []Source{MemberMetrics}, Alert: "EtcdMemberRestarting",
-	Limits: fmt.Sprintf("It takes %d restarts within an hour, which only a running exporter can count.", cause.CrashLoopRestarts),
+	ID: MemberRestarting, Meaning: "A member keeps restarting.", Needs: []Source{MemberMetrics, ClientAPI},
+	Traits: Remembered, Alert: "EtcdMemberRestarting",
+	Limits: fmt.Sprintf("It takes %d restarts within an hour, which only a running exporter can count. "+
+		"Outages count too, unless the member's metrics show that its process survived them.", cause.CrashLoopRestarts),
 	Steps: func(s *Situation, f Finding) []display.Step {
 		return s.readLog(onHostPhrase(f.Member) + ", read the log. If it shows no reason, the process was probably killed:")
 	},
 }
 
-// RestartFindings returns a finding for each member that is in a crash loop. restarts holds the times of each
-// member's latest restarts, oldest first, by its label.
-func RestartFindings(restarts map[string][]time.Time, now time.Time) (found []Finding) {
-	for _, member := range slices.Sorted(maps.Keys(restarts)) {
-		recent := slices.DeleteFunc(slices.Clone(restarts[member]), func(at time.Time) bool { return now.Sub(at) > time.Hour })
-		if len(recent) < cause.CrashLoopRestarts {
-			continue
-		}
+// Restarts counts the signs that a member has restarted in the last hour.
+type Restarts struct {
+	InMetrics int // resets of its counters, which show even the briefest restart
+	Outages   int // these show a member whose metrics cannot be read, or that does not live until they are
+}
 
-		found = append(found, Finding{
-			ID: MemberRestarting, Severity: cluster.Warning, Member: member,
-			Text: fmt.Sprintf("Member %s keeps restarting: at least %d times in the last hour.", member, len(recent)),
-		})
+// findCrashLoop reports only a warning, because the cluster serves between two crashes.
+func findCrashLoop(s *detectorRun, m *cluster.Member) {
+	switch r := s.Restarts[m.ID]; {
+	case r.InMetrics >= cause.CrashLoopRestarts:
+		s.add(MemberRestarting, cluster.Warning, m.Label, "Member %s keeps restarting: at least %d times in the last hour.", m.Label, r.InMetrics)
+	case r.Outages >= cause.CrashLoopRestarts:
+		f := s.add(MemberRestarting, cluster.Warning, m.Label,
+			"Member %s went down at least %d times in the last hour. Only its log shows whether it crashed.", m.Label, r.Outages)
+		f.Source = ClientAPI
 	}
-	return found
 }

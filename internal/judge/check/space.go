@@ -44,20 +44,20 @@ const (
 var spaceChecks = subject{name: Space, detectors: []func(*detectorRun){findAlarms, eachMember(findLargeDatabase), findStoppedCompaction, findLongHistory}, checks: []Check{
 	{
 		ID: AlarmActive, Meaning: "An alarm is active. With NOSPACE or CORRUPT, the cluster rejects writes.", Needs: []Source{ClientAPI, Log},
-		Traits: DecidesHealth | StableText, Alert: "EtcdAlarmActive", Steps: clearAlarms,
+		Traits: StableText, Alert: "EtcdAlarmActive", Steps: clearAlarms,
 	},
 	{
 		ID: DatabaseTooLarge, Meaning: "A database is larger than the configured limit.", Needs: []Source{ClientAPI},
-		Traits: DecidesHealth, Thresholds: []string{config.ThresholdMaxDBSize}, Alert: "EtcdDatabaseNearQuota", Steps: freeSpace,
+		Thresholds: []string{config.ThresholdMaxDBSize}, Alert: "EtcdDatabaseNearQuota", Steps: freeSpace,
 	},
 	{
-		ID: DatabaseNearQuota, Meaning: "A database is close to its quota.", Needs: []Source{ClientAPI}, Traits: DecidesHealth,
+		ID: DatabaseNearQuota, Meaning: "A database is close to its quota.", Needs: []Source{ClientAPI},
 		Thresholds: []string{config.ThresholdDBQuotaRatioWarning, config.ThresholdMinFreeQuotaRatio, config.ThresholdDBQuotaRatioCritical},
 		Alert:      "EtcdDatabaseNearQuota", Kinds: []string{"apiserver_database_near_quota"}, Steps: freeSpace,
 	},
 	{
 		ID: DatabaseFillingUp, Meaning: "The database is growing quickly towards its quota.",
-		Needs: []Source{ClientAPI}, Traits: DecidesHealth,
+		Needs: []Source{ClientAPI},
 		Limits: fmt.Sprintf("Reported if the quota would be reached within %s and at least %.0f %% of it is already used. "+
 			"A single burst does not count.", display.Duration(forecastHorizon), 100*minFillingFraction),
 		Alert: "EtcdDatabaseFillingUp", Kinds: []string{"apiserver_database_filling_up"}, Steps: freeSpace,
@@ -74,8 +74,8 @@ var spaceChecks = subject{name: Space, detectors: []func(*detectorRun){findAlarm
 	},
 	{
 		ID: CompactionStopped, Meaning: "Kubernetes is writing to the cluster but no longer compacting it.", Needs: []Source{MemberMetrics},
-		Traits: DecidesHealth, Limits: "Reported after three of the usual compaction intervals, and at least 20 minutes.",
-		Alert: "EtcdCompactionStalled", Kinds: []string{"compaction_stalled"},
+		Limits: "Reported after three of the usual compaction intervals, and at least 20 minutes.",
+		Alert:  "EtcdCompactionStalled", Kinds: []string{"compaction_stalled"},
 		AlertDiffers: "The alert waits two hours because it applies to all clusters and does not know how often they are compacted.",
 		Explains:     []ID{DatabaseFillingUp},
 		Steps: fixedStep("Find out whether the API servers are still compacting etcd: "+

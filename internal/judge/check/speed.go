@@ -47,29 +47,29 @@ var syncPercentileNote = fmt.Sprintf("The percentile is a lower bound, calculate
 var speed = subject{name: Speed, detectors: []func(*detectorRun){eachMember(findSlowSyncs), eachMember(findStalls), eachMember(findSlowReads)}, checks: []Check{
 	{
 		ID: WALFsyncSlow, Meaning: "The 99th percentile of a member's WAL fsyncs is above the limit.", Needs: []Source{MemberMetrics},
-		Traits: DecidesHealth | Slowness, Thresholds: []string{config.ThresholdWALFsyncWarning, config.ThresholdWALFsyncCritical},
+		Traits: Slowness, Thresholds: []string{config.ThresholdWALFsyncWarning, config.ThresholdWALFsyncCritical},
 		Limits: syncPercentileNote, Alert: "EtcdWALFsyncSlow", Explains: []ID{ReadsSlow, WritesSlow, CauseUnknown}, Steps: inspectSlowSyncs,
 	},
 	{
 		ID: BackendCommitSlow, Meaning: "The 99th percentile of a member's backend commits is above the limit.", Needs: []Source{MemberMetrics},
-		Traits: DecidesHealth | Slowness, Thresholds: []string{config.ThresholdBackendCommit},
+		Traits: Slowness, Thresholds: []string{config.ThresholdBackendCommit},
 		Limits: syncPercentileNote, Alert: "EtcdBackendCommitSlow", Explains: []ID{ReadsSlow, WritesSlow, CauseUnknown}, Steps: inspectSlowSyncs,
 	},
 	{
 		ID: MemberStallsRepeatedly, Meaning: "A member keeps stalling for seconds at a time.", Needs: []Source{ClientAPI, MemberMetrics},
-		Traits: DecidesHealth | Slowness, Limits: fmt.Sprintf("Reported after %d stalls in %s.", minRepeatedStalls, display.Duration(cluster.StallWindow)),
+		Traits: Slowness | Remembered, Limits: fmt.Sprintf("Reported after %d stalls in %s.", minRepeatedStalls, display.Duration(cluster.StallWindow)),
 		Alert: "EtcdMemberStalling", Kinds: []string{"member_stalling"}, Steps: inspectDiskAndCPU,
 	},
 	{
 		ID: MemberStalled, Meaning: "A member recently stalled long enough for clients to notice.", Needs: []Source{ClientAPI, MemberMetrics},
-		Traits: DecidesHealth | Slowness, Alert: "EtcdMemberStalling", Steps: inspectDiskAndCPU,
+		Traits: Slowness | Remembered, Alert: "EtcdMemberStalling", Steps: inspectDiskAndCPU,
 		Limits: "A disk stall must last 2 seconds, and any other stall 4 seconds. " +
 			"The finding is reported for " + display.Duration(degradedAfterStall) + ".",
 		AlertDiffers: "A single stall raises no alert because it is over before anybody could act.",
 	},
 	{
 		ID: ReadsSlow, Meaning: "Most linearizable reads through a member are slow.", Needs: []Source{ClientAPI},
-		Traits: DecidesHealth | Slowness, Thresholds: []string{config.ThresholdMaxLatency}, Alert: "EtcdProbeLatencyHigh", Kinds: []string{"latency_high"},
+		Traits: Slowness, Thresholds: []string{config.ThresholdMaxLatency}, Alert: "EtcdProbeLatencyHigh", Kinds: []string{"latency_high"},
 		AlertDiffers: "The alert compares the 99th percentile with the threshold. " +
 			"This check has too few reads for that, so it waits until the median is twice the threshold.",
 		Steps: func(_ *Situation, f Finding) []display.Step {

@@ -21,11 +21,11 @@ const (
 	minThrottledSpan      = 30 * time.Second
 )
 
-// monitorThrottled explains no other finding, because etcd may be slow at the same time. It has no traits, so
-// it is a remark, and alerts list it after any causes in etcd.
+// monitorThrottled explains no other finding, because etcd may be slow at the same time. It is
+// a remark, and alerts list it after any causes in etcd.
 var monitorThrottled = Check{
 	ID: MonitorThrottled, Meaning: "The exporter's own CPU limit is throttling it enough to explain slow probes.", Needs: []Source{ClientAPI},
-	Thresholds: []string{config.ThresholdMaxLatency}, Runbook: "tuning#cpu-limit",
+	Traits: Advisory, Thresholds: []string{config.ThresholdMaxLatency}, Runbook: "tuning#cpu-limit",
 	Limits: fmt.Sprintf("Throttling must explain slow probes in %d metrics intervals, spread over at least %s.",
 		minThrottledIntervals, display.Duration(minThrottledSpan)),
 	NoAlert: "It does not affect etcd's clients. If a latency alert fires, it reports this finding as a possible cause.",

@@ -84,7 +84,8 @@ func (f Finding) stallsMember(member string) bool {
 
 // isActualFault reports whether the finding is an actual fault, rather than a condition that may lead to one.
 func (f Finding) isActualFault() bool {
-	return f.ID.Has(DecidesHealth|Cause|StopsMember) || f.partitionsMembers || f.showsWhyItStopped()
+	return f.ID.Has(Outage|Connection|Slowness|Consistency|Cause|StopsMember) || f.ID == CertificateExpired ||
+		f.partitionsMembers || f.showsWhyItStopped()
 }
 
 // withoutExplainedUnknowns removes each CauseUnknown finding for which another finding offers an explanation.
@@ -109,6 +110,7 @@ type node struct {
 // fault holds the sort keys that a group of linked findings shares.
 type fault struct {
 	remark          bool
+	outage          bool             // a member is missing or cut off, which comes before a mere risk of the same severity
 	healthSeverity  cluster.Severity // the worst severity among the findings that affect health
 	ongoingSeverity cluster.Severity // the worst severity among the ongoing findings
 	firstIndex      int              // the lowest index among the findings
@@ -164,8 +166,9 @@ func (n *node) join(f *fault) {
 	if n.decidesHealth() || present && (n.ID.Has(Cause) || n.Source == Log && n.ID.Check().Subject != Versions) {
 		f.remark = false
 	}
-	if n.decidesHealth() && n.Severity.Compare(f.healthSeverity) < 0 {
-		f.healthSeverity = n.Severity
+	f.outage = f.outage || n.decidesHealth() && n.ID.Has(Outage|Connection)
+	if severity := n.healthSeverity(); severity.Compare(f.healthSeverity) < 0 {
+		f.healthSeverity = severity
 	}
 	if present && n.Severity.Compare(f.ongoingSeverity) < 0 {
 		f.ongoingSeverity = n.Severity
@@ -196,6 +199,7 @@ func readingOrder(a, b *node) int {
 	return cmp.Or(
 		last(a.fault.remark)-last(b.fault.remark),
 		a.fault.healthSeverity.Compare(b.fault.healthSeverity),
+		last(!a.fault.outage)-last(!b.fault.outage),
 		a.fault.ongoingSeverity.Compare(b.fault.ongoingSeverity),
 		a.fault.firstIndex-b.fault.firstIndex,
 

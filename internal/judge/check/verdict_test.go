@@ -98,11 +98,11 @@ func TestConcludeOrdersCausesBeforeSymptoms(t *testing.T) {
 			"certificate_expired, partition_suspected m3 < certificate_expired, no_fault_tolerance < partition_suspected",
 		},
 		"a certificate does not kill a process": {
-			Of(Healthy, Healthy, Killed).WithCertificates(copied), "member_down m3, no_fault_tolerance < member_down, (certificate_wrong_name)",
+			Of(Healthy, Healthy, Killed).WithCertificates(copied), "member_down m3, no_fault_tolerance < member_down, certificate_wrong_name",
 		},
 		"nor does it turn off a host": {
 			Of(Healthy, Healthy, FailsWith(timeout)).WithPeerPorts("", "", timeout).WithCertificates(copied),
-			"member_down m3, no_fault_tolerance < member_down, (certificate_wrong_name)",
+			"member_down m3, no_fault_tolerance < member_down, certificate_wrong_name",
 		},
 		"a learner has no vote to miss": {
 			Of(Leaderless, Killed, Killed, unstartedLearner).WithPeerPorts("", refused, refused, refused),
@@ -201,7 +201,9 @@ func TestClusterAndMemberHealthStates(t *testing.T) {
 		"unhealthy map[m1:healthy m2:unhealthy m3:healthy]":           Of(Healthy, WithDBSize(0.97*GiB), Healthy),
 		"unhealthy map[m1:unknown]":                                   Of(WithAlarms(cluster.Alarm{Type: cluster.Corrupt})),
 		"healthy map[m1:healthy m2:healthy m3:healthy]":               ThreeHealthy().WithSlownessCause(0, cause.Disk, "m2", ""),
-		"healthy map[m1:healthy m2:healthy m3:healthy m4:healthy]":    Of(Healthy, Healthy, Healthy, WithVersion("3.4.44")),
+		"degraded map[m1:healthy m2:healthy m3:healthy m4:healthy]":   Of(Healthy, Healthy, Healthy, WithVersion("3.4.44")),
+		"degraded map[m1:degraded m2:healthy m3:healthy]":             ThreeHealthy().WithRestarts(1, check.Restarts{InMetrics: 3}),
+		"healthy map[m1:healthy]":                                     Of(Healthy).WithRestarts(1, check.Restarts{InMetrics: 2, Outages: 2}),
 		"degraded map[m1:healthy m2:healthy m3:degraded]":             Of(Healthy, Healthy, ReadTimesOut(5*time.Second)),
 		"degraded map[m1:healthy m2:healthy m3:healthy m4:unhealthy]": Of(Healthy, Healthy, Healthy, Killed),
 	} {

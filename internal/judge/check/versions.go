@@ -26,7 +26,7 @@ const (
 var versions = subject{name: Versions, detectors: []func(*detectorRun){findVersions}, checks: []Check{
 	{
 		ID: ReleaseLosesData, Meaning: "A member is running a release that etcd's maintainers advise against.",
-		Needs: []Source{ClientAPI}, Traits: DecidesHealth | StableText,
+		Needs: []Source{ClientAPI}, Traits: StableText,
 		Steps: fixedStep("Upgrade the members one at a time. Then check that all of them have the same data:", "etcdctl endpoint hashkv --cluster -w table"),
 		Alert: CatchAll,
 	},
@@ -48,7 +48,7 @@ var versions = subject{name: Versions, detectors: []func(*detectorRun){findVersi
 	{
 		ID: KnownDefect, Meaning: "A release has a known bug that can lose or leak data, or stall clients.", Needs: []Source{ClientAPI, Log},
 		Limits: "The list of bugs is current as of " + ReleasesAsOf + ".", Steps: upgradeSteps,
-		Traits: StableText,
+		Traits: Advisory | StableText,
 		NoAlert: "Nearly every release but the newest has a known bug, so an alert would hardly ever resolve. " +
 			"A critical bug is also reported as release_loses_data.",
 	},

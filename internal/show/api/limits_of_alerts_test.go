@@ -43,6 +43,8 @@ func sharedLimits() []sharedLimit {
 		{check.BackendCommitSlow, cluster.Warning, SlowSyncs(cluster.DigestBackendCommit), config.ThresholdBackendCommit, SlowP99 - 0.001, SlowP99 + 0.001},
 		{check.CertificateExpiring, cluster.Warning, week, config.ThresholdCertificateWarning, 7*day + 1, 7 * day},
 		{check.CertificateExpiring, cluster.Critical, week, config.ThresholdCertificateCritical, 7*day + 1, 7 * day},
+		{check.MemoryHigh, cluster.Warning, half.Metrics(1, map[string]float64{cluster.DigestResidentMemory: GiB}), config.ThresholdMemory, GiB - 1, GiB},
+		{check.LeaseExplosion, cluster.Warning, half.WithLeases(150), config.ThresholdLeases, 149, 150},
 		{check.SnapshotTooOld, cluster.Warning, BackedUp(BackupWithAge(10 * time.Minute)), config.ThresholdSnapshotMaxAge, 599, 600},
 	}
 }

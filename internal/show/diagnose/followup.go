@@ -5,7 +5,6 @@ package diagnose
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
@@ -47,9 +46,6 @@ func (e *Exporter) faults() (faults []check.Finding) {
 		if f.Severity != cluster.Info || f.ID == check.MemberRestarted {
 			faults = append(faults, check.Finding{ID: f.ID, Severity: f.Severity, Member: f.Member})
 		}
-	}
-	for _, member := range slices.Sorted(maps.Keys(repeatedOutages(e.Events))) {
-		faults = append(faults, check.Finding{ID: check.MemberRestarting, Severity: cluster.Warning, Member: member})
 	}
 
 	for _, g := range groupEvents(e.Events) {

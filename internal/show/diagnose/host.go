@@ -6,6 +6,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
@@ -107,5 +108,7 @@ func (r Report) hostSection() display.Section {
 // HealthDecidedByHost reports whether a finding from the host already determines the cluster's health, so that
 // observing for longer would not change the result.
 func (r Report) HealthDecidedByHost() bool {
-	return slices.ContainsFunc(r.Findings, func(f check.Finding) bool { return f.Source == check.Host && f.ID.Has(check.DecidesHealth) })
+	return slices.ContainsFunc(r.Findings, func(f check.Finding) bool {
+		return f.Source == check.Host && (f.ID == check.MemberStopped || f.Severity == cluster.SeverityUnknown)
+	})
 }

@@ -75,9 +75,10 @@ type VersionFinding struct {
 	Link     string           `json:"link"`
 }
 
-// IsVersionFinding reports whether a finding is about etcd versions and does not affect the cluster's health.
+// IsVersionFinding reports whether a finding belongs in the list about etcd versions. ReleaseLosesData does not,
+// because the list has its defects.
 func IsVersionFinding(f check.Finding) bool {
-	return f.ID.Check().Subject == check.Versions && !f.ID.Has(check.DecidesHealth)
+	return f.ID.Check().Subject == check.Versions && f.ID != check.ReleaseLosesData
 }
 
 // VersionsOf returns the findings about versions, the worst first. It is empty, not nil, if there are none.
@@ -115,7 +116,7 @@ func (r *Report) fillDerivedLists() {
 		switch subject := f.ID.Check().Subject; {
 		case subject == check.Access:
 			r.Access = append(r.Access, f.Steps...)
-		case !f.Remark, f.Mismatch(), subject == check.Backup:
+		case !f.Remark, f.Mismatch():
 			next = append(next, f)
 		case subject != check.Causes && !IsVersionFinding(f) && f.Source != check.Log:
 			r.Advice = append(r.Advice, asAdvice(f))

@@ -1,8 +1,8 @@
 package diagnose
 
 // This file adds the findings and events of a running exporter to the report, because an alert is usually
-// about something that a few seconds of observation would miss. They affect neither the health nor the report's
-// own steps; followup.go adds theirs.
+// about something that a few seconds of observation would miss. Those that only the exporter can have are among the
+// report's own findings already. The rest affect neither the health nor the report's steps; followup.go adds theirs.
 
 import (
 	"cmp"
@@ -86,7 +86,7 @@ func (r *Report) AddExporter(seen Exporter) {
 }
 
 func (f ExporterFinding) asFinding() check.Finding {
-	return check.Finding{ID: f.ID, Member: f.Member, Text: f.Text, Since: f.Since, Ended: f.Ended}
+	return check.Finding{ID: f.ID, Severity: f.Severity, Source: check.Exporter, Member: f.Member, Text: f.Text, Since: f.Since, Ended: f.Ended}
 }
 
 // indexOfAnswer returns the index of the first fact that explains f, if f is an unknown cause. Otherwise it returns -1.

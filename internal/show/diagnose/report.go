@@ -3,12 +3,12 @@
 package diagnose
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -35,6 +35,8 @@ type Input struct {
 	UnlistedPeers []cluster.UnlistedPeer // peers in the local members' settings that are not in the member list
 	// OtherPeers are the peers in those settings that were asked because no quorum was found.
 	OtherPeers []cluster.UnlistedPeer
+
+	FromExporter []ExporterFinding // the findings of the exporter on this host
 }
 
 // Report is the diagnosis of one cluster. Unknown values are null in JSON. Durations are in
@@ -120,7 +122,7 @@ func New(in Input) Report {
 		r.Host = hostOf(in)
 	}
 
-	asked := check.Inquiry{UnlistedPeers: in.UnlistedPeers, OtherPeers: in.OtherPeers}
+	asked := check.Inquiry{UnlistedPeers: in.UnlistedPeers, OtherPeers: in.OtherPeers, FromExporter: lists.Map(in.FromExporter, ExporterFinding.asFinding)}
 	if r.Data != nil {
 		asked.HashFailure = r.Data.Failure
 	}
@@ -159,11 +161,7 @@ func unreachableOf(v *cluster.Verdict) []Unreachable {
 func certificatesOf(v *fleet.View) []Certificate {
 	all := []Certificate{}
 	for _, c := range v.Certificates {
-		where := cmp.Or(c.File, cluster.SafeEndpoint(c.Endpoint))
-		if strings.HasPrefix(where, host.OwnFDPrefix) {
-			where = "a file used by the etcd process"
-		}
-		all = append(all, Certificate{Where: where, Kind: c.Kind, Subject: cluster.SafeEndpoint(c.Subject), NotAfter: c.NotAfter.UTC()})
+		all = append(all, Certificate{Where: check.PlaceOf(c), Kind: c.Kind, Subject: cluster.SafeEndpoint(c.Subject), NotAfter: c.NotAfter.UTC()})
 	}
 
 	slices.SortStableFunc(all, func(a, b Certificate) int { return a.NotAfter.Compare(b.NotAfter) })

@@ -95,7 +95,7 @@ func TestBadConfigOfServingMemberIsNotCritical(t *testing.T) {
 			m.comesUp()
 			m.set("quota-backend-bytes", "8GB")
 			m.write()
-			m.expect(diagnose, 0, "will fail at its next start", "8GB", "!critical")
+			m.expect(diagnose, 3, "will fail at its next start", "8GB", "!critical")
 
 			m.set("quota-backend-bytes", "4294967296")
 			m.write()

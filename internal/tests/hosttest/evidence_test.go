@@ -50,7 +50,7 @@ func TestFlagsAreCheckedAgainstNewlyInstalledBinary(t *testing.T) {
 	m.Write(unitFile, "[Service]\nExecStart=/usr/local/sbin/etcd --data-dir=/run/data --enable-v2=false\n")
 	m.launch("chmod +x /run/old/etcd; /run/old/etcd --data-dir=/run/data --enable-v2=false", "2379")
 
-	m.expect(diagnose, 0, "will fail at its next start: etcd 3.6 has no flag --enable-v2")
+	m.expect(diagnose, 3, "will fail at its next start: etcd 3.6 has no flag --enable-v2")
 }
 
 func TestFullWALDiskIsFound(t *testing.T) {

@@ -120,7 +120,7 @@ func (m *member) changesItsPeerURL() {
 
 	// It goes on working over the connections that it opens itself.
 	restartWith("https://" + Address + ":2390")
-	m.awaits("it may lose its peers", func(d diagnosis) bool { return d.Health == "healthy" && strings.Contains(d.Caution, listed) })
+	m.awaits("it may lose its peers", func(d diagnosis) bool { return d.Health == "degraded" && strings.Contains(d.first().Text, listed) })
 
 	m.Run("kill -STOP $(cat /run/[bc].pid)")
 	restartWith("http://" + Address + ":2380")

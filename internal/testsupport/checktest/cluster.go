@@ -146,7 +146,6 @@ type Cluster struct {
 	fleet.View
 
 	slowProbes []check.SlowProbes
-	restarts   map[string][]time.Time
 }
 
 // Of returns a cluster with the given members.
@@ -257,12 +256,15 @@ func (c Cluster) WithSlownessCause(ago time.Duration, kind cause.Kind, member, t
 	return c
 }
 
-// WithRestarts returns a copy of the cluster in which a member has just restarted as often as it is named.
-func (c Cluster) WithRestarts(members ...string) Cluster {
-	c.restarts = map[string][]time.Time{}
-	for _, member := range members {
-		c.restarts[member] = append(c.restarts[member], Now.Add(-time.Minute))
-	}
+// WithLeases returns a copy of the cluster whose leases have been listed.
+func (c Cluster) WithLeases(count float64) Cluster {
+	c.Leases = cluster.Known(count)
+	return c
+}
+
+// WithRestarts returns a copy of the cluster in which one member has restarted in the last hour.
+func (c Cluster) WithRestarts(member cluster.ID, r check.Restarts) Cluster {
+	c.Restarts = map[cluster.ID]check.Restarts{member: r}
 	return c
 }
 
@@ -272,9 +274,6 @@ func (c Cluster) CheckedView() fleet.View {
 	c.Health = check.Assess(c.Evidence(Now))
 	if c.Cause != nil {
 		c.Health = c.Health.With(check.CauseFindings(c.Cause, Now)...)
-	}
-	if found := check.RestartFindings(c.restarts, Now); len(found) > 0 {
-		c.Health = c.Health.With(found...)
 	}
 	if found := check.ThrottlingFindings(c.slowProbes); len(found) > 0 {
 		c.Health = c.Health.With(found...)

@@ -57,7 +57,8 @@ var Examples = []Example{
 	{check.MemberUnconfirmed, Of(Healthy, Healthy, ReadTimesOut(5*time.Second)), "Member m3 is responding but cannot serve linearizable reads."},
 	{check.MemberUnconfirmed, Of(Healthy, Healthy, ReadTimesOut(time.Second)), "it is not known whether it can serve linearizable reads"},
 	{check.Learner, Of(Healthy, Healthy, Healthy, Learner), "Member m4 is a learner."},
-	{check.MemberRestarting, ThreeHealthy().WithRestarts("m3", "m3", "m3"), "Member m3 keeps restarting"},
+	{check.MemberRestarting, ThreeHealthy().WithRestarts(3, check.Restarts{InMetrics: 3}), "Member m3 keeps restarting"},
+	{check.FileDescriptorsNearLimit, Of(Healthy).Metrics(1, metricValues{cluster.DigestOpenFDs: 900, cluster.DigestMaxFDs: 1024}), "900 of its 1024"},
 
 	{check.ClientsLockedOut, Of(Healthy).WithNewConnections(cluster.ReasonTLSClientCertRejected), "No voting member is accepting new connections"},
 	{check.ConnectionsFailing, ThreeHealthy().WithNewConnections("", cluster.ReasonTimeout, ""), "New connections to member m2 are failing."},
@@ -123,6 +124,7 @@ var Examples = []Example{
 	{check.TooOldForKubernetes, ForKubernetes(Of(WithVersion("3.5.23")), "3.6"), "requires etcd 3.5.24 or later"},
 
 	{check.WatchersSlow, ThreeHealthy().With(slowWatchers), "at least 3 have been behind for minutes"},
+	{check.LeaseExplosion, ThreeHealthy().WithLeases(200).WithThreshold(config.ThresholdLeases, 100), "at least 200 leases"},
 	{check.ManyWatchers, Of(Healthy).Metrics(1, metricValues{cluster.DigestWatchers: 12000, cluster.DigestWatchStreams: 1}).WithThreshold(config.ThresholdWatchers, 10000), "has 12000 watchers"},
 	{check.MembersIdle, WithWatchers(400, 380, 2), "Hardly any client uses m3"},
 	{check.StreamsExhausted, Of(WithVersion("3.5.4")).Metrics(1, metricValues{cluster.DigestWatchStreams: 250}), "upgrade to 3.5.5"},

@@ -13,7 +13,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
-	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
 )
 
 // fleetPage is the template data for the overview of all clusters. It lists the clusters that need attention,
@@ -54,7 +53,7 @@ func fleetPageOf(views []fleet.View, events []store.Event, query string, now tim
 			row.Members = fmt.Sprintf("%d/%d", serving, voters)
 		}
 
-		if v.Health.State == cluster.Healthy && diagnose.CrashLoop(v.Health.Findings, byCluster[row.Name], now) == "" {
+		if v.Health.State == cluster.Healthy {
 			p.Healthy = append(p.Healthy, row)
 			continue
 		}

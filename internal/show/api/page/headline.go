@@ -8,7 +8,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
-	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
 )
 
 // headline is the summary at the top of a page. It describes the cluster's most severe symptom, or states
@@ -19,15 +18,13 @@ type headline struct {
 	Since   string      // how long the symptom has lasted, or the age of the last event
 	Worst   *findingRow // the most severe symptom; nil if the cluster is healthy
 
-	CrashLoop string // the signs of a crash loop, which the state does not reflect between two crashes
-
 	Faults    []findingRow // the other faults, with causes ahead of their effects
 	Explained bool         // Faults includes the cause of Worst
 }
 
 func headlineOf(health check.Health, events []store.Event, now time.Time) headline {
 	faults, _ := check.SplitFaultsAndRemarks(check.Condense(health.Findings))
-	h := headline{Faults: findingRows(faults, events, now), CrashLoop: diagnose.CrashLoop(health.Findings, events, now)}
+	h := headline{Faults: findingRows(faults, events, now)}
 
 	i := check.WorstEffect(health, faults)
 	if i < 0 {

@@ -80,50 +80,6 @@ func cut(m *cluster.Member) {
 
 func lostLearner(m *cluster.Member) { m.Learner, m.HasLeader = true, cluster.Known(false) }
 
-func TestCrashLoopIsInHeadlineAndOverview(t *testing.T) {
-	t.Parallel()
-	outages := func(ago time.Duration, down, up store.EventType, members ...string) (events []store.Event) {
-		for _, member := range members {
-			for _, kind := range []store.EventType{down, store.LeaderChanged, up} {
-				events = append(events, store.Event{Time: now.Add(-ago), Type: kind, Cluster: "prod", Member: member})
-			}
-		}
-		return events
-	}
-	crashes := func(members ...string) []store.Event {
-		return outages(time.Minute, store.MemberDown, store.MemberUp, members...)
-	}
-	thrice := []time.Time{now, now, now}
-
-	for name, c := range map[string]struct {
-		restarts map[string][]time.Time
-		events   []store.Event
-		want     string
-	}{
-		"restarts between two rounds": {restarts: map[string][]time.Time{"b": thrice}, want: "Member b keeps restarting"},
-		"outages":                     {events: crashes("b", "b", "b"), want: "Member b went down 3 times"},
-		"the only member": {
-			events: outages(time.Minute, store.ClusterUnreachable, store.ClusterReachable, "", "", ""), want: "The cluster went down 3 times",
-		},
-
-		"a rolling restart":       {restarts: map[string][]time.Time{"a": {now}, "b": {now}, "c": {now}}, events: crashes("a", "b", "c")},
-		"old outages":             {events: outages(2*time.Hour, store.MemberDown, store.MemberUp, "b", "b", "b")},
-		"seen by three exporters": {events: outages(time.Minute, store.MemberDown, store.MemberDown, "b", "b", "b")},
-		"a removed member":        {events: append(crashes("b", "b", "b"), store.Event{Time: now, Type: store.MemberRemoved, Cluster: "prod", Member: "b"})},
-	} {
-		view := viewOf(1, member(1, "a", nil), member(2, "b", nil), member(3, "c", nil))
-		view.Health = view.Health.With(check.RestartFindings(c.restarts, now)...)
-
-		got := clusterPageOf(view, nil, c.events, now)
-		if !strings.HasPrefix(got.CrashLoop, c.want) || (got.CrashLoop == "") != (c.want == "") || got.State != cluster.Healthy {
-			t.Errorf("%s: the cluster is %s, with %q, want %q", name, got.State, got.CrashLoop, c.want)
-		}
-		if overview := fleetPageOf([]fleet.View{*view}, c.events, "", now); (len(overview.Troubled) > 0) != (c.want != "") {
-			t.Errorf("%s: the overview says %q", name, overview.Summary)
-		}
-	}
-}
-
 func TestTopologyShowsRolesAndBrokenLinks(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {

@@ -22,6 +22,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -32,6 +33,8 @@ const ClusterID = 0xfa4e
 
 // Cluster is a set of fake members that share a member list and a leader.
 type Cluster struct {
+	Leases atomic.Int64 // how many leases the members list
+
 	servers []*Server
 
 	mu           sync.Mutex    // guards the fields below

@@ -101,6 +101,14 @@ func (s services) LeaseGrant(_ context.Context, req *pb.LeaseGrantRequest) (*pb.
 	return &pb.LeaseGrantResponse{Header: s.cluster.header(s.ID), ID: 1, TTL: req.GetTTL()}, nil
 }
 
+func (s services) LeaseLeases(context.Context, *pb.LeaseLeasesRequest) (*pb.LeaseLeasesResponse, error) {
+	resp := &pb.LeaseLeasesResponse{Header: s.cluster.header(s.ID)}
+	for i := range s.cluster.Leases.Load() {
+		resp.Leases = append(resp.Leases, &pb.LeaseStatus{ID: 1<<62 + i})
+	}
+	return resp, nil
+}
+
 func (s services) LeaseRevoke(context.Context, *pb.LeaseRevokeRequest) (*pb.LeaseRevokeResponse, error) {
 	return &pb.LeaseRevokeResponse{Header: s.cluster.header(s.ID)}, nil
 }
