@@ -68,18 +68,13 @@ const (
 const (
 	LimitPeerRoundTrip   = "peer_round_trip_p99_seconds"
 	LimitRequestDuration = "request_p99_seconds"
-	LimitLeasesPerHour   = "leases_per_hour"
 )
 
 // nativeLimitSpecs lists the limits of the native rules. Each limit's name is also its configuration key.
 var nativeLimitSpecs = append(
 	thresholdSpecsNamed(ThresholdMaxLeaderChangesPerHour, ThresholdMaxPendingProposals, ThresholdDBQuotaRatioWarning,
 		ThresholdDBQuotaRatioCritical, ThresholdWALFsyncWarning, ThresholdWALFsyncCritical, ThresholdBackendCommit,
-		ThresholdWatchers, ThresholdKeysFallRatio, ThresholdKeysFallMin),
-	thresholdSpec{
-		Threshold: Threshold{Name: LimitLeasesPerHour, Value: 100_000}, kind: kindNumber, def: "100000", check: checkPositive,
-		doc: "Maximum increase in the number of leases within an hour.",
-	},
+		ThresholdWatchers, ThresholdLeases, ThresholdKeysFallRatio, ThresholdKeysFallMin),
 	thresholdSpec{
 		Threshold: Threshold{Name: LimitPeerRoundTrip, Value: 0.15}, kind: kindSeconds, def: "150ms", check: checkPositive,
 		doc: "Maximum round-trip time between members. The alert fires if most round trips take longer. " +

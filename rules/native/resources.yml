@@ -20,12 +20,12 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFileDescriptorsNearLimit.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # Silent for members that do not report how many CPUs they may use (builds
-      # before 3.6).
+      # GOMAXPROCS is only an upper bound for a container's limit, so the text gives cores and no share.
+      # Silent for members that do not report it (builds before 3.6).
       - alert: EtcdServerCPUHigh
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
-            rate(process_cpu_seconds_total[5m]) / last_over_time(go_sched_gomaxprocs_threads[3m]) > 0.9
+            rate(process_cpu_seconds_total[5m]) > 0.9 * last_over_time(go_sched_gomaxprocs_threads[3m])
             and on (cluster, job, instance) last_over_time(etcd_server_id[3m])
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
         for: 15m
@@ -34,7 +34,7 @@ groups:
           summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is short of CPU.'
           description: >-
             {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} is
-            using {{ $value | printf "%.3g" | humanizePercentage }} of the CPUs available to it. Heartbeats may be late, and
+            using {{ $value | printf "%.1f" }} cores, nearly all that it can. Heartbeats may be late, and
             the cluster may lose its leader.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was short of CPU.'
           command: etcd-monitor diagnose

@@ -195,18 +195,24 @@ groups:
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
       # An expired lease is revoked on every member, so the revocations already
-      # include the expired leases.
+      # include the expired leases. etcd does not report how many leases it has, but no increase
+      # can exceed that number. The increase since the start shows a slow leak, and that of a day
+      # survives a restart.
       - alert: EtcdServerLeaseExplosion
         expr: >-
           max by (cluster, via) (label_replace(label_join(
-            increase(etcd_debugging_lease_granted_total[1h]) - increase(etcd_debugging_lease_revoked_total[1h]) > 100000
+            (
+              last_over_time(etcd_debugging_lease_granted_total[3m]) - last_over_time(etcd_debugging_lease_revoked_total[3m])
+              > increase(etcd_debugging_lease_granted_total[1d]) - increase(etcd_debugging_lease_revoked_total[1d])
+              or increase(etcd_debugging_lease_granted_total[1d]) - increase(etcd_debugging_lease_revoked_total[1d])
+            ) > 100000
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
         for: 15m
         labels: {severity: warning, origin: native, kind: lease_explosion, type: resource}
         annotations:
           summary: 'Leases are piling up in etcd cluster {{ $labels.cluster }}.'
           description: >-
-            {{ $labels.cluster }} has {{ $value | printf "%.0f" }} more leases than an hour ago. Clients may be creating leases
+            {{ $labels.cluster }} has at least {{ $value | printf "%.0f" }} leases. Clients may be creating leases
             without reusing or revoking them.
           resolved: 'Leases were piling up in etcd cluster {{ $labels.cluster }}.'
           command: etcd-monitor ctl --local lease list | head -1

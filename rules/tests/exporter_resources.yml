@@ -82,10 +82,16 @@ tests:
       - {series: 'etcd_monitor_cluster_up{cluster="below",instance="a:8080",job="etcd-monitor"}', values: '1x40'}
       - {series: 'etcd_monitor_member_leases_granted_total{cluster="below",member="m1",instance="a:8080",job="etcd-monitor"}', values: '100000x40'}
       - {series: 'etcd_monitor_member_leases_revoked_total{cluster="below",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0x40'}
+      # The counters have restarted, but the leases were listed.
+      - {series: 'etcd_monitor_cluster_up{cluster="listed",instance="a:8080",job="etcd-monitor"}', values: '1x40'}
+      - {series: 'etcd_monitor_cluster_leases{cluster="listed",instance="a:8080",job="etcd-monitor"}', values: '0x1 100001x3 stale _x6 100001x30'}
+      - {series: 'etcd_monitor_member_leases_granted_total{cluster="listed",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0x40'}
+      - {series: 'etcd_monitor_member_leases_revoked_total{cluster="listed",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0x40'}
     promql_expr_test:
       - {eval_time: 16m, expr: 'ALERTS{alertname="EtcdLeaseExplosion",alertstate="firing"}', exp_samples: []}
       - eval_time: 17m
         expr: ALERTS{alertname="EtcdLeaseExplosion",alertstate="firing"}
         exp_samples:
           - {value: 1, labels: 'ALERTS{alertname="EtcdLeaseExplosion",alertstate="firing",cluster="prod",severity="warning",origin="exporter",kind="lease_explosion",type="resource"}'}
+          - {value: 1, labels: 'ALERTS{alertname="EtcdLeaseExplosion",alertstate="firing",cluster="listed",severity="warning",origin="exporter",kind="lease_explosion",type="resource"}'}
       - {eval_time: 40m, expr: 'count_over_time(ALERTS{alertname="EtcdLeaseExplosion",alertstate="firing",cluster="below"}[40m])', exp_samples: []}

@@ -150,7 +150,7 @@ tests:
     promql_expr_test:
       - {eval_time: 30m, expr: 'count by (cluster) (ALERTS{alertname="EtcdServerDatabaseFragmented",alertstate="firing"})', exp_samples: [{value: 1, labels: '{cluster="short"}'}]}
 
-  - name: 100000 leases more than an hour ago warn, unless they expire
+  - name: more than 100000 leases warn, unless they expire
     interval: 5m
     input_series:
       - {series: 'etcd_debugging_lease_granted_total{cluster="prod",endpoint="metrics",instance="prod/m1",job="etcd",member="m1",pod="etcd-1",replica="a",via="proxy"}', values: '0+9000x60'}
@@ -179,7 +179,7 @@ tests:
             exp_annotations:
               summary: Leases are piling up in etcd cluster east.
               description: >-
-                east has 102000 more leases than an hour ago. Clients may be creating leases without reusing or revoking them.
+                east has at least 127500 leases. Clients may be creating leases without reusing or revoking them.
               resolved: Leases were piling up in etcd cluster east.
               command: etcd-monitor ctl --local lease list | head -1
               run_on: any etcd host in east, as root
@@ -189,12 +189,26 @@ tests:
             exp_annotations:
               summary: Leases are piling up in etcd cluster prod.
               description: >-
-                prod has 103200 more leases than an hour ago. Clients may be creating leases without reusing or revoking them.
+                prod has at least 129000 leases. Clients may be creating leases without reusing or revoking them.
               resolved: Leases were piling up in etcd cluster prod.
               command: etcd-monitor ctl --local lease list | head -1
               run_on: any etcd host in prod, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaseExplosion.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
+
+  - name: a steady leak of leases warns, whether it began long ago or the member has restarted
+    interval: 2m
+    input_series:
+      - {series: 'etcd_debugging_lease_granted_total{cluster="old",instance="1",job="etcd"}', values: '150000+10x200'}
+      - {series: 'etcd_debugging_lease_revoked_total{cluster="old",instance="1",job="etcd"}', values: '0x200'}
+      - {series: 'etcd_debugging_lease_granted_total{cluster="restarted",instance="1",job="etcd"}', values: '0+1000x90 0+1000x110'}
+      - {series: 'etcd_debugging_lease_revoked_total{cluster="restarted",instance="1",job="etcd"}', values: '0x200'}
+      - {series: 'etcd_debugging_lease_granted_total{cluster="repaired",instance="1",job="etcd"}', values: '0+2000x60 0x140'}
+      - {series: 'etcd_debugging_lease_revoked_total{cluster="repaired",instance="1",job="etcd"}', values: '0x100 120000x100'}
+    promql_expr_test:
+      - eval_time: 4h
+        expr: count by (cluster) (ALERTS{alertname="EtcdServerLeaseExplosion",alertstate="firing"})
+        exp_samples: [{value: 1, labels: '{cluster="old"}'}, {value: 1, labels: '{cluster="restarted"}'}]
 
   - name: a compaction does not end the warning if each hourly batch leaves more data behind
     interval: 5m

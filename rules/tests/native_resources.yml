@@ -95,7 +95,7 @@ tests:
             exp_annotations:
               summary: 'Member 10.0.0.1:2379 of etcd cluster east is short of CPU.'
               description: >-
-                10.0.0.1:2379 in east is using 92% of the CPUs available to it. Heartbeats may be late, and the cluster may lose
+                10.0.0.1:2379 in east is using 1.8 cores, nearly all that it can. Heartbeats may be late, and the cluster may lose
                 its leader.
               resolved: Member 10.0.0.1:2379 of etcd cluster east was short of CPU.
               command: etcd-monitor diagnose
@@ -106,7 +106,7 @@ tests:
             exp_annotations:
               summary: Member m1 of etcd cluster prod is short of CPU.
               description: >-
-                m1 in prod is using 95% of the CPUs available to it. Heartbeats may be late, and the cluster may lose its leader.
+                m1 in prod is using 1.9 cores, nearly all that it can. Heartbeats may be late, and the cluster may lose its leader.
               resolved: Member m1 of etcd cluster prod was short of CPU.
               command: etcd-monitor diagnose
               run_on: the host of prod/m1 in prod, as root

@@ -27,7 +27,7 @@ var rulesByLimit = map[string][]string{
 	config.ThresholdWatchers:                {"EtcdServerWatcherExplosion warning", "EtcdServerWatcherLeak warning"},
 	config.ThresholdKeysFallRatio:           {"etcd_server:keys_fell"},
 	config.ThresholdKeysFallMin:             {"etcd_server:keys_fell"},
-	config.LimitLeasesPerHour:               {"EtcdServerLeaseExplosion warning"},
+	config.ThresholdLeases:                  {"EtcdServerLeaseExplosion warning"},
 	config.LimitPeerRoundTrip:               {"EtcdServerPeerRoundTripSlow warning"},
 	config.LimitRequestDuration:             {"EtcdServerGRPCRequestsSlow warning"},
 }

@@ -64,7 +64,7 @@ func TestChartAppliesSiteSettingsLikeRenderCommand(t *testing.T) {
 			"native_limits": {"watchers": 2000000, "wal_fsync_p99_seconds_warning": "250ms", "request_p99_seconds": "2s",
 				"wal_fsync_p99_seconds_critical": 1, "backend_commit_p99_seconds": 0.512, "peer_round_trip_p99_seconds": "409.6ms",
 				"db_quota_ratio_warning": 0.7, "db_quota_ratio_critical": 0.85, "keys_fall_ratio": 0.25, "keys_fall_min": 1000,
-				"max_leader_changes_per_hour": 6, "max_pending_proposals": 20, "leases_per_hour": 1000000}}`,
+				"max_leader_changes_per_hour": 6, "max_pending_proposals": 20, "leases": 1000000}}`,
 	} {
 		t.Run(name, func(t *testing.T) {
 			text := `{"api": {"external_url": "https://etcd.example.com"}, "prometheus": ` + section +

@@ -262,7 +262,7 @@ func nativeLimitCases() []limitCase {
 			measure: seriesWith("etcd_debugging_mvcc_watcher_total", "VALUEx8", "etcd_server:watchers_growing", "1x8", id, "1x8"),
 		},
 		{
-			setting: "leases_per_hour: %g", limits: []float64{500}, query: warningOf("EtcdServerLeaseExplosion"),
+			setting: "leases: %g", limits: []float64{500}, query: warningOf("EtcdServerLeaseExplosion"),
 			measure: seriesWith("etcd_debugging_lease_granted_total", "0 VALUEx7", "etcd_debugging_lease_revoked_total", "0x8"),
 		},
 		{setting: "keys_fall_ratio: %g", limits: []float64{0.3}, unit: 10000, measure: deletion, query: warningOf("EtcdServerKeysFell")},
