@@ -274,9 +274,9 @@ prometheus:
   #  wal_fsync_p99_seconds_critical: 500ms
   #  backend_commit_p99_seconds: 250ms
   #  watchers: 10000
+  #  leases: 100000
   #  keys_fall_ratio: 0.1
   #  keys_fall_min: 100
-  #  leases_per_hour: 100000
   #  peer_round_trip_p99_seconds: 150ms
   #  request_p99_seconds: 1s
 

@@ -221,6 +221,8 @@ func (v view) withDigest() view {
 			labels = []string{"3.6"}
 		}
 		switch {
+		case name == cluster.DigestMaxFDs:
+			d.Values = append(d.Values, cluster.DigestValue{Name: name, Value: 1024})
 		case f == digestTime, f == digestTruncated, f == digestError, f == requestP50, f == requestP95, f == requestP99:
 		case f.kind == dto.MetricType_HISTOGRAM:
 			d.Histograms = append(d.Histograms, cluster.DigestHistogram{

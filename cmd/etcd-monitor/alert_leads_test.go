@@ -55,7 +55,7 @@ var leads = map[string]lead{
 
 	"EtcdMemberDown member_down":               {finding: check.MemberDown, events: memberOutage},
 	"EtcdMemberDown endpoint_down":             {finding: check.EndpointNotMember},
-	"EtcdMemberRestarting member_restarting":   {finding: check.MemberRestarting, events: memberOutage},
+	"EtcdMemberRestarting member_restarting":   {finding: check.MemberRestarting},
 	"EtcdMemberUnstarted member_unstarted":     {runs: "member list"},
 	"EtcdMembershipChanged membership_changed": {runs: "member list"},
 	"EtcdLearnerStuck learner_stuck":           {runs: "endpoint status --cluster"},
@@ -100,7 +100,7 @@ var leads = map[string]lead{
 
 	"EtcdFileDescriptorsNearLimit file_descriptors_near_limit": {runs: "render runbook EtcdFileDescriptorsNearLimit"},
 
-	"EtcdMemoryHigh memory_high":             {amount: cluster.DigestResidentMemory, limit: config.ThresholdMemory},
+	"EtcdMemoryHigh memory_high":             {finding: check.MemoryHigh},
 	"EtcdCPUHigh cpu_high":                   {finding: check.ShortOfCPU},
 	"EtcdSlowWatchers slow_watchers":         {finding: check.WatchersSlow},
 	"EtcdWatcherExplosion watcher_explosion": {amount: cluster.DigestWatchers, limit: config.ThresholdWatchers},

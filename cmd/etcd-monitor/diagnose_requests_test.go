@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 )
@@ -26,7 +25,7 @@ etcd_server_request_duration_seconds_count{success="true",type="Put"} %[1]d
 			})
 		}
 
-		out := diagnosis(t, cli.ExitOK, "--duration=5s --endpoints="+members.Server(0).URL, "[writes_slow]", "REQUEST LATENCY")
+		out := diagnosis(t, exitDegraded, "--duration=5s --endpoints="+members.Server(0).URL, "[writes_slow]", "REQUEST LATENCY")
 		if !regexp.MustCompile(`fake-0 +write +2 +1\.5\d* s .* 2\n`).MatchString(out) {
 			t.Error("the table lacks the two writes")
 		}

@@ -42,7 +42,7 @@ func TestDiagnoseTellsRestartFromOutageAndCrashLoop(t *testing.T) {
 					members.Server(0).Kill()
 					time.Sleep(test.length)
 					if !test.sameProcess {
-						setProcess(time.Now(), test.outages-i)
+						setProcess(time.Now(), 1+i) // Each process lives to use more CPU time than the last.
 					}
 					members.Server(0).Restart()
 					members.Elect(0)

@@ -119,7 +119,7 @@ var subjectTexts = map[Subject]blindSpotText{
 		"If Kubernetes uses the cluster and authentication is enabled, the user needs permission to read that key.", "",
 	},
 	SubjectLeases: {
-		"The leases cannot be listed, so those from before the members' last start may not be counted.",
+		"The leases have not been listed, so those from before the members' last start may not be counted.",
 		"If authentication is enabled, the user needs permission to read every key that has a lease.", "",
 	},
 }

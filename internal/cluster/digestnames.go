@@ -64,3 +64,7 @@ const (
 	// DigestRequestDuration has two labels, such as RequestWrite and FromGRPCHistogram.
 	DigestRequestDuration = "request_duration_seconds"
 )
+
+// StartTimeJitter is by how many seconds the DigestStartTime of one process varies. It is derived from the host's
+// boot time, in whole seconds, which moves with the clock.
+const StartTimeJitter = 1

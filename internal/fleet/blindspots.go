@@ -12,7 +12,7 @@ import (
 
 // blindSpots collects the blind spots from all components that query the cluster.
 func (m *monitor) blindSpots(v *View, cfg config.Cluster, sched Schedule) []cluster.BlindSpot {
-	spots := slices.Concat(v.Verdict.BlindSpots, m.discovery.blindSpots(), m.observer.BlindSpots(&v.Verdict))
+	spots := slices.Concat(v.Verdict.BlindSpots, m.discovery.blindSpots(), m.observer.BlindSpots(&v.Verdict), m.leases.blindSpots())
 	if sched.Digest && !cfg.NoMemberMetrics {
 		spots = append(spots, m.unreadableMetrics(&v.Verdict, cfg, sched)...)
 		spots = append(spots, truncatedMetrics(v.Digests)...)

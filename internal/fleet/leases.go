@@ -14,45 +14,49 @@ import (
 // minLeaseListingGap is the least time between two listings, even if a member keeps restarting.
 const minLeaseListingGap = time.Hour
 
+// slowLeaseListing is how long a listing may take before we say that the leases are not counted yet.
+const slowLeaseListing = 2 * time.Second
+
 // leaseTracker holds a cluster's number of leases, and decides when to list them. The zero value is ready to use.
 type leaseTracker struct {
 	mu        sync.Mutex // guards the fields below
-	leases    cluster.LeaseCount
-	outdated  bool // the leases have not been listed since a member started
+	balance   cluster.LeaseBalance
+	base      cluster.Opt[float64] // the number of leases at a balance of 0, according to the last listing
+	outdated  bool                 // no listing has begun since a member started, or it has failed
 	isListing bool
-	listedAt  time.Time // when the last attempt began
+	listedAt  time.Time // when the last listing began
 }
 
-// follow updates the count, and reports whether the caller must list the leases now, and then call listed.
-func (t *leaseTracker) follow(digests map[cluster.ID]cluster.Digest, members map[cluster.ID]string, canList bool) bool {
+// follow updates the balance and returns it. If list is true, the caller must list the leases now, and then call listed.
+func (t *leaseTracker) follow(digests map[cluster.ID]cluster.Digest, members map[cluster.ID]string, canList bool) (balance float64, list bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.isListing { // Its result belongs to the counters that were read just before.
-		return false
-	}
 
-	t.leases.Retain(members)
-	restarted := t.leases.Follow(digests)
+	t.balance.Retain(members)
+	restarted := t.balance.Follow(digests)
 	t.outdated = t.outdated || restarted
-	if t.outdated && canList && time.Since(t.listedAt) >= minLeaseListingGap {
-		t.isListing, t.listedAt = true, time.Now()
+
+	list = t.outdated && canList && time.Since(t.listedAt) >= minLeaseListingGap
+	if list {
+		t.outdated, t.isListing, t.listedAt = false, true, time.Now()
 	}
-	return t.isListing
+	return t.balance.Change, list
 }
 
-// listed records the outcome of a listing. A refusal is final, but any other failure is tried again.
-func (t *leaseTracker) listed(count int, failure *cluster.Failure) {
+// listed records the outcome of a listing that began at the given balance. A refusal is final, but any other
+// failure is tried again.
+func (t *leaseTracker) listed(balance float64, count int, failure *cluster.Failure) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
 	t.isListing = false
 	switch {
 	case failure == nil:
-		t.outdated = false
-		t.leases.Listed(cluster.Known(float64(count)))
+		t.base = cluster.Known(float64(count) - balance)
 	case failure.Reason == cluster.ReasonDenied, failure.Reason == cluster.ReasonUnimplemented:
-		t.outdated = false
-		t.leases.Listed(cluster.Opt[float64]{})
+		t.base = cluster.Opt[float64]{}
+	default:
+		t.outdated = true
 	}
 }
 
@@ -60,27 +64,40 @@ func (t *leaseTracker) listed(count int, failure *cluster.Failure) {
 func (t *leaseTracker) since(cutoff time.Time) cluster.Opt[float64] {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if !t.leases.At.After(cutoff) {
+	if !t.balance.At.After(cutoff) {
 		return cluster.Opt[float64]{}
 	}
-	return t.leases.Count
+	return cluster.Map(t.base, func(base float64) float64 { return max(base+t.balance.Change, 0) })
+}
+
+// blindSpots returns one while the first listing is slow, which it is if there are very many leases.
+func (t *leaseTracker) blindSpots() []cluster.BlindSpot {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if !t.isListing || t.base.OK || time.Since(t.listedAt) < slowLeaseListing {
+		return nil
+	}
+	return []cluster.BlindSpot{{Subject: cluster.SubjectLeases, Reason: cluster.ReasonTimeout, Err: "the listing has not ended yet"}}
 }
 
 // countLeases follows the latest metrics, and starts a listing in the background if one is due.
 func (m *monitor) countLeases(ctx context.Context) {
 	latest, _ := m.store.Latest()
 	member := memberForListing(&latest)
-	if !m.leases.follow(m.metrics.Digests(), m.labels.all(), member != 0) {
+	balance, list := m.leases.follow(m.metrics.Digests(), m.labels.all(), member != 0)
+	if !list {
 		return
 	}
 
 	m.refs.Go(func() {
-		m.leases.listed(m.observer.CountLeases(ctx, member))
+		count, failure := m.observer.CountLeases(ctx, member)
+		m.leases.listed(balance, count, failure)
 		m.invalidateView()
 	})
 }
 
-// memberForListing returns a member that is up to date, or 0 if there is none. It spares the leader if it can.
+// memberForListing returns a member that is up to date, or 0 if there is none. It prefers a follower, whose leases
+// have no expiry to sort by.
 func memberForListing(v *cluster.Verdict) (id cluster.ID) {
 	for i := range v.Members {
 		if m := &v.Members[i]; cluster.IsTrue(m.Confirmed) && (id == 0 || id == v.Leader.Leader) {

@@ -58,10 +58,10 @@ func TestLeasesAreCountedAcrossRestartsAndListedAtMostHourly(t *testing.T) {
 		setCounters(1, 30, 14)
 		expect(3*time.Minute, "after grants", cluster.Known(150_010.0), 1, cluster.Degraded)
 
-		setCounters(2, 0, 0)
+		setCounters(20, 0, 0)
 		expect(3*time.Minute, "after a restart", cluster.Known(150_010.0), 1, cluster.Degraded)
 
-		setCounters(2, 0, 150_000)
+		setCounters(20, 0, 150_000)
 		expect(3*time.Minute, "after a repair", cluster.Known(10.0), 1, cluster.Healthy)
 
 		c.Leases.Store(12)
@@ -71,10 +71,10 @@ func TestLeasesAreCountedAcrossRestartsAndListedAtMostHourly(t *testing.T) {
 		expect(10*time.Minute, "without counters", cluster.Opt[float64]{}, 2, cluster.Healthy)
 
 		refuses.Store(true)
-		setCounters(3, 0, 0)
+		setCounters(30, 0, 0)
 		expect(3*time.Hour, "after a refusal", cluster.Opt[float64]{}, 3, cluster.Healthy)
 
-		setCounters(3, 150_000, 0)
+		setCounters(30, 150_000, 0)
 		expect(3*time.Minute, "a leak after a refusal", cluster.Opt[float64]{}, 3, cluster.Degraded)
 	})
 }

@@ -18,8 +18,8 @@ type restartHistory struct {
 	readAt time.Time
 	cpu    float64
 
-	started     cluster.Opt[float64] // the start time of the current process, which identifies it
-	startedSeen time.Time            // when we first read that
+	started     cluster.Opt[float64] // the start time of the current process
+	startedSeen time.Time            // when we first saw that process
 
 	stoppedAfter time.Time   // when the previous process was last seen
 	noticed      []time.Time // the latest restarts, oldest first
@@ -40,22 +40,31 @@ func (h *restartHistory) record(baseline, d cluster.Digest) bool {
 	}
 
 	cpu := d.Value(cluster.DigestCPU).Or(h.cpu)
-	restarted := cpu < h.cpu || cause.Restarted(baseline, d)
+	restarted := cpu < h.cpu || cause.Restarted(baseline, d) || h.startedLater(d)
 	if restarted {
 		h.stoppedAfter = h.readAt
 		h.noticed = withLatest(h.noticed, d.At)
 	}
 
 	started := d.Value(cluster.DigestStartTime)
-	if started.OK && started == h.started && !restarted {
+	if started.OK && h.started.OK && !restarted {
 		h.outages = slices.DeleteFunc(h.outages, func(at time.Time) bool { return !at.Before(h.startedSeen) && at.Before(d.At) })
 	} else {
-		h.started, h.startedSeen = started, d.At
+		h.startedSeen = d.At
 	}
+	h.started = started
 
 	h.noticed = slices.DeleteFunc(h.noticed, func(at time.Time) bool { return d.At.Sub(at) > time.Hour })
 	h.readAt, h.cpu = d.At, cpu
 	return restarted
+}
+
+// startedLater reports whether the digest's process started after we last saw the previous one. In a crash loop, its
+// counters need not be lower. A clock that is set moves the start time too, but rarely by that much.
+func (h *restartHistory) startedLater(d cluster.Digest) bool {
+	previous, known := h.started.Get()
+	later := d.Value(cluster.DigestStartTime).Or(previous) - previous
+	return known && later > max(h.readAt.Sub(h.startedSeen).Seconds(), cluster.StartTimeJitter)
 }
 
 // noticedSince reports whether a restart was noticed at or after the given time.

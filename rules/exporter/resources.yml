@@ -55,7 +55,7 @@ groups:
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cpu_high',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cpu_high',member=%q}[2m]))"
             $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-            {{ $labels.member }} in {{ $labels.cluster }} is using {{ $value | printf "%.1f" }} cores, nearly all
+            {{ $labels.member }} in {{ $labels.cluster }} is using {{ $value | printf "%.3g" | humanize }} cores, nearly all
             that it can. Heartbeats may be late, and the cluster may lose its leader.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was short of CPU.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'

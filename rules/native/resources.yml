@@ -34,7 +34,7 @@ groups:
           summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is short of CPU.'
           description: >-
             {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} is
-            using {{ $value | printf "%.1f" }} cores, nearly all that it can. Heartbeats may be late, and
+            using {{ $value | printf "%.3g" | humanize }} cores, nearly all that it can. Heartbeats may be late, and
             the cluster may lose its leader.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was short of CPU.'
           command: etcd-monitor diagnose

@@ -95,7 +95,7 @@ tests:
             exp_annotations:
               summary: 'Member 10.0.0.1:2379 of etcd cluster east is short of CPU.'
               description: >-
-                10.0.0.1:2379 in east is using 1.8 cores, nearly all that it can. Heartbeats may be late, and the cluster may lose
+                10.0.0.1:2379 in east is using 1.84 cores, nearly all that it can. Heartbeats may be late, and the cluster may lose
                 its leader.
               resolved: Member 10.0.0.1:2379 of etcd cluster east was short of CPU.
               command: etcd-monitor diagnose

@@ -9,7 +9,7 @@ import (
 )
 
 // leaseListingTimeout is long, because a cluster with millions of leases is the one whose number matters.
-const leaseListingTimeout = 30 * time.Second
+const leaseListingTimeout = 5 * time.Minute
 
 // CountLeases lists the leases at a member and returns their number. A failure is also reported as a blind spot.
 func (o *Observer) CountLeases(ctx context.Context, member cluster.ID) (int, *cluster.Failure) {

@@ -35,16 +35,17 @@ type Hazard struct {
 
 var backups = subject{name: Backup, detectors: []func(*detectorRun){findMissingBackups}, checks: []Check{
 	{
-		ID: BackupsUnreadable, Meaning: "The backup location cannot be read.", Needs: []Source{BackupFiles}, Alert: "EtcdSnapshotNeverTaken",
+		ID: BackupsUnreadable, Meaning: "The backup location cannot be read.", Needs: []Source{BackupFiles},
+		Traits: Remembered, Alert: "EtcdSnapshotNeverTaken",
 	},
 	{
 		ID: SnapshotNeverTaken, Meaning: "The backup location contains no backup of this cluster.",
-		Needs: []Source{BackupFiles}, Alert: "EtcdSnapshotNeverTaken",
+		Needs: []Source{BackupFiles}, Traits: Remembered, Alert: "EtcdSnapshotNeverTaken",
 		Steps: fixedStep("The runbook explains how to take a backup, and why an existing one may not be found:", RunbookCommand("EtcdSnapshotNeverTaken")),
 	},
 	{
 		ID: SnapshotTooOld, Meaning: "The newest backup is older than the limit.", Needs: []Source{BackupFiles},
-		Thresholds: []string{config.ThresholdSnapshotMaxAge}, Alert: "EtcdSnapshotTooOld",
+		Traits: Remembered, Thresholds: []string{config.ThresholdSnapshotMaxAge}, Alert: "EtcdSnapshotTooOld",
 	},
 	{
 		ID: BackupsEndangered, Meaning: "Another tool would delete its backups because our records are stored alongside them.",
@@ -60,7 +61,7 @@ func findMissingBackups(s *detectorRun) {
 	switch age := s.Now.Sub(b.Newest); {
 	case !configured:
 	case b.Failure != "":
-		s.add(BackupsUnreadable, cluster.Warning, "", "The backups cannot be read: %s", b.Failure)
+		s.add(BackupsUnreadable, cluster.Warning, "", "The backups cannot be read. The error is: %s", b.Failure)
 	case b.Newest.IsZero():
 		s.add(SnapshotNeverTaken, cluster.Warning, "", "No backup was found.")
 	case s.exceeds(age.Seconds(), config.ThresholdSnapshotMaxAge):

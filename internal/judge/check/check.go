@@ -85,7 +85,7 @@ const (
 	// Cause marks findings that explain slowness. They are reported as faults, but rest on a few seconds, so it
 	// is their symptoms that decide the health.
 	Cause
-	// Remembered marks findings that only a running exporter can have, and which diagnose therefore takes over from it.
+	// Remembered marks findings that rest on a running exporter's history or configuration. diagnose takes them over.
 	Remembered
 	// Outage marks findings about missing members, which must be dealt with before anything else.
 	Outage

@@ -54,7 +54,7 @@ var clients = subject{name: Clients, detectors: []func(*detectorRun){
 	ruleOnlyCheck("watcher_explosion", "EtcdWatcherExplosion", "The number of watchers has doubled within a day, or has been growing for days."),
 	{
 		ID: LeaseExplosion, Meaning: "The cluster has more leases than the configured limit.", Needs: []Source{MemberMetrics},
-		Thresholds: []string{config.ThresholdLeases}, Alert: "EtcdLeaseExplosion",
+		Traits: Remembered, Thresholds: []string{config.ThresholdLeases}, Alert: "EtcdLeaseExplosion",
 		Limits: "If the leases cannot be listed, only those granted since a member started are counted.",
 	},
 	ruleOnlyCheck("grpc_error_budget_burn", "EtcdGRPCErrorBudgetBurn", "Many requests are failing."),

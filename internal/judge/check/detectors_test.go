@@ -183,3 +183,13 @@ func TestHashDeniedOnlyForAuthErrors(t *testing.T) {
 		{"another error", failed(cluster.ReasonOther), ""},
 	})
 }
+
+func TestOwnFileDescriptorIsNeverPrinted(t *testing.T) {
+	for _, kind := range []string{"client", "ca"} {
+		c := ThreeHealthy()
+		c.Certificates = []cluster.Certificate{{File: "/proc/self/fd/8", Kind: kind, Subject: "CN=a", NotAfter: Now}}
+		if f := c.Findings()[0]; f.ID != check.CertificateExpired || strings.Contains(f.Text+f.Steps[0].String(), "/proc/") {
+			t.Errorf("%s: %s %v", kind, f.Text, f.Steps)
+		}
+	}
+}

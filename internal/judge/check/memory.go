@@ -35,7 +35,7 @@ var memory = subject{name: Memory, detectors: []func(*detectorRun){eachMember(fi
 	},
 	{
 		ID: MemoryHigh, Meaning: "A member is using more memory than the configured limit.", Needs: []Source{MemberMetrics},
-		Thresholds: []string{config.ThresholdMemory}, Alert: "EtcdMemoryHigh",
+		Traits: Remembered, Thresholds: []string{config.ThresholdMemory}, Alert: "EtcdMemoryHigh",
 	},
 }}
 

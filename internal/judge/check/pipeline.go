@@ -42,7 +42,7 @@ func Diagnose(health Health, s Situation, asked Inquiry) Diagnosis {
 		added = append(added, notCompared(asked.HashFailure))
 	}
 
-	health.Findings = withRemembered(health.Findings, asked.FromExporter)
+	health.Findings = e.withRemembered(health.Findings, asked.FromExporter)
 	if s.Host == nil {
 		health = health.With(added...)
 	} else {
@@ -65,12 +65,13 @@ func Diagnose(health Health, s Situation, asked Inquiry) Diagnosis {
 	}
 }
 
-// withRemembered adds the exporter's findings that a look of a few seconds cannot have, so that both agree on the health.
-func withRemembered(own, fromExporter []Finding) []Finding {
+// withRemembered adds the exporter's findings that a short look may lack, so that both agree on the health.
+func (e *Evidence) withRemembered(own, fromExporter []Finding) []Finding {
 	all := slices.Clone(own)
 	for _, f := range fromExporter {
 		isKnown := slices.ContainsFunc(own, func(other Finding) bool { return other.ID == f.ID && other.Member == f.Member })
-		if f.ID.Has(Remembered) && f.decidesHealth() && !isKnown {
+		isRechecked := f.ID.Check().Subject == Backup && e.Backups.OK // The exporter may not have seen the newest backup yet.
+		if f.ID.Has(Remembered) && f.decidesHealth() && !isKnown && !isRechecked {
 			f.Figures = []string{"The exporter on this host reports this."}
 			all = append(all, f)
 		}

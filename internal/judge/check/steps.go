@@ -141,6 +141,10 @@ func Plan(findings []Finding) []display.Step {
 	if caveat != "" {
 		steps = append(steps, display.Do(caveat))
 	}
+
+	runbooks = slices.DeleteFunc(runbooks, func(command string) bool {
+		return slices.ContainsFunc(steps, func(s display.Step) bool { return slices.Contains(s.Commands, command) })
+	})
 	if len(runbooks) > 0 {
 		steps = append(steps, display.Do("For the complete procedure, and what to avoid, read the runbook:", runbooks...))
 	}

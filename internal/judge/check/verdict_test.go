@@ -273,3 +273,29 @@ func leaderlessOnLocalhost(clientURL string) Member {
 		WithListedURLs(clientURL, "http://localhost:2380")(a, l)
 	}
 }
+
+func TestDiagnoseAgreesWithExporterOnWhatItCannotSee(t *testing.T) {
+	own := ThreeHealthy().CheckedView()
+	for _, e := range Examples {
+		exporter := e.Cluster.CheckedView().Health
+		d := check.Diagnose(own.Health, check.Situation{Evidence: *own.Evidence(Now)}, check.Inquiry{FromExporter: exporter.Findings})
+
+		switch {
+		case e.ID.Has(check.Remembered) && (d.Health.State != exporter.State || len(check.Plan(d.Findings)) == 0):
+			t.Errorf("%s: the exporter says %s, and diagnose %s with %v", e.ID, exporter.State, d.Health.State, d.Findings)
+		case e.ID.Has(check.Outage) && d.Health.State != cluster.Healthy:
+			t.Errorf("%s: an outage that has ended makes the cluster %s", e.ID, d.Health.State)
+		}
+	}
+}
+
+// Scripts hold back reboots while a cluster is unhealthy.
+func TestBackupsVersionsAndRestartsAtMostDegrade(t *testing.T) {
+	for _, e := range Examples {
+		subject := e.ID.Check().Subject
+		isRisk := subject == check.Backup || subject == check.Versions || e.ID == check.MemberRestarting || e.ID == check.MemberRestarted
+		if state := e.Cluster.CheckedView().Health.State; isRisk && state == cluster.Unhealthy {
+			t.Errorf("%s makes the cluster %s", e.ID, state)
+		}
+	}
+}

@@ -1,7 +1,7 @@
 package diagnose
 
 // This file adds the findings and events of a running exporter to the report, because an alert is usually
-// about something that a few seconds of observation would miss. Those that only the exporter can have are among the
+// about something that a few seconds of observation would miss. Those that count for the health are among the
 // report's own findings already. The rest affect neither the health nor the report's steps; followup.go adds theirs.
 
 import (

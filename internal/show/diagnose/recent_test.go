@@ -141,7 +141,6 @@ func TestPastFaultsLeadToLogOfTheirMembers(t *testing.T) {
 		want, unwanted string
 	}{
 		"one restart":  {events: outage, want: "log of m3, on its host:\n    journalctl -u k3s", unwanted: "EtcdMemberRestarting"},
-		"a crash loop": {events: slices.Repeat(outage, 3), want: "render runbook EtcdMemberRestarting", unwanted: "m2, on"},
 		"one election": {events: election, want: "render runbook ALERT", unwanted: "journalctl"},
 		"elections":    {events: slices.Repeat(election, 3), want: "log of the members, on their hosts", unwanted: "EtcdMemberRestarting"},
 	} {

@@ -129,7 +129,7 @@ var Examples = []Example{
 	{check.MembersIdle, WithWatchers(400, 380, 2), "Hardly any client uses m3"},
 	{check.StreamsExhausted, Of(WithVersion("3.5.4")).Metrics(1, metricValues{cluster.DigestWatchStreams: 250}), "upgrade to 3.5.5"},
 
-	{check.BackupsUnreadable, BackedUp(fleet.Backups{Failure: "permission denied"}), "cannot be read: permission denied"},
+	{check.BackupsUnreadable, BackedUp(fleet.Backups{Failure: "permission denied"}), "The error is: permission denied"},
 	{check.SnapshotNeverTaken, BackedUp(fleet.Backups{OK: true}), "No backup was found."},
 	{check.SnapshotTooOld, BackedUp(BackupWithAge(72 * time.Hour)), "The newest backup is 3 days old"},
 	{check.BackupsEndangered, BackedUp(endangeredBackup()), "k3s counts our records"},
