@@ -133,6 +133,9 @@ func (f *diagnoseFlags) observationTime(clusters int) time.Duration {
 // because confirming a lost quorum can take that long.
 const finalRoundTimeout = 9 * time.Second
 
+// leaseWait is how long the observation is extended for a listing of leases, which is slow just when they are too many.
+const leaseWait = 30 * time.Second
+
 // observe monitors the clusters for --duration and returns the reports. It returns early if no member is
 // running on this host and the host checks already explain why.
 func (f *diagnoseFlags) observe(ctx context.Context, r reporter) ([]diagnose.Report, error) {
@@ -158,6 +161,10 @@ func (f *diagnoseFlags) observe(ctx context.Context, r reporter) ([]diagnose.Rep
 	if !background.Sleep(ctx, f.observationTime(len(r.monitor.Names()))) {
 		return nil, cli.Interrupted(ctx, errors.New("interrupted"))
 	}
+
+	leaseCtx, cancel := context.WithTimeout(ctx, leaseWait)
+	defer cancel()
+	r.monitor.AwaitLeases(leaseCtx)
 	return collectReports(), nil
 }
 

@@ -5,9 +5,11 @@ package fleet
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -16,6 +18,8 @@ const minLeaseListingGap = time.Hour
 
 // slowLeaseListing is how long a listing may take before we say that the leases are not counted yet.
 const slowLeaseListing = 2 * time.Second
+
+var leasesPending = cluster.BlindSpot{Subject: cluster.SubjectLeases, Reason: cluster.ReasonTimeout, Err: "the listing has not ended yet"}
 
 // leaseTracker holds a cluster's number of leases, and decides when to list them. The zero value is ready to use.
 type leaseTracker struct {
@@ -77,7 +81,15 @@ func (t *leaseTracker) blindSpots() []cluster.BlindSpot {
 	if !t.isListing || t.base.OK || time.Since(t.listedAt) < slowLeaseListing {
 		return nil
 	}
-	return []cluster.BlindSpot{{Subject: cluster.SubjectLeases, Reason: cluster.ReasonTimeout, Err: "the listing has not ended yet"}}
+	return []cluster.BlindSpot{leasesPending}
+}
+
+// AwaitLeases returns when no slow listing of leases is under way, or when ctx ends.
+func (f *Fleet) AwaitLeases(ctx context.Context) {
+	isCounting := func(v View) bool { return slices.Contains(v.BlindSpots, leasesPending) }
+	for slices.ContainsFunc(f.Latest(), isCounting) && ctx.Err() == nil {
+		background.Sleep(ctx, slowLeaseListing/4)
+	}
 }
 
 // countLeases follows the latest metrics, and starts a listing in the background if one is due.

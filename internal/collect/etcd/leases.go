@@ -2,14 +2,15 @@ package etcd
 
 import (
 	"bufio"
+	"cmp"
 	"context"
+	"encoding/binary"
 	"errors"
 	"io"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -33,27 +34,47 @@ func (c *Conn) CountLeases(ctx context.Context) (int, *cluster.Failure) {
 // leaseCounter counts the leases of a response while it arrives, so that its size does not matter. etcd cannot
 // list them in pages.
 type leaseCounter struct {
-	pb.LeaseLeasesResponse // holds the header, and one part of the leases at a time
-
-	count int
+	header pb.ResponseHeader
+	count  int
 }
+
+// The fields of a LeaseLeasesResponse.
+const headerField, leaseField = 1, 2
 
 // decode implements partialDecoder.
 func (l *leaseCounter) decode(message io.Reader, size int64) error {
-	unread := fieldReader{LimitedReader: io.LimitedReader{R: bufio.NewReader(message), N: size}}
+	buffered := bufio.NewReader(message)
+	unread := &fieldReader{LimitedReader: io.LimitedReader{R: buffered, N: size}}
 	for unread.N > 0 {
-		fields, err := unread.readFields(l.ProtoReflect().Descriptor())
-		if errors.Is(err, errMalformed) {
-			return err
-		}
-		if err != nil {
+		tag, tagErr := binary.ReadUvarint(unread)
+		length, lengthErr := binary.ReadUvarint(unread)
+		if err := cmp.Or(tagErr, lengthErr); err != nil {
 			return errors.Join(io.ErrUnexpectedEOF, err)
 		}
 
-		if err := (proto.UnmarshalOptions{Merge: true}).Unmarshal(fields, &l.LeaseLeasesResponse); err != nil {
-			return status.Errorf(codes.Internal, "decode the response: %v", err)
+		field, kind := protowire.DecodeTag(tag)
+		if kind == protowire.VarintType { // a field of a later release
+			continue
 		}
-		l.count, l.Leases = l.count+len(l.Leases), l.Leases[:0]
+		if kind != protowire.BytesType || length > uint64(min(unread.N, int64(buffered.Size()))) {
+			return errMalformed
+		}
+
+		content, err := buffered.Peek(int(length))
+		switch {
+		case err != nil:
+			return errors.Join(io.ErrUnexpectedEOF, err)
+		case field == leaseField:
+			l.count++
+		case field == headerField && proto.Unmarshal(content, &l.header) != nil:
+			return errMalformed
+		}
+
+		skipped, _ := buffered.Discard(len(content)) // It cannot fail after Peek.
+		unread.N -= int64(skipped)
 	}
 	return nil
 }
+
+// GetHeader returns the header of the response.
+func (l *leaseCounter) GetHeader() *pb.ResponseHeader { return &l.header }
