@@ -19,8 +19,6 @@ const minLeaseListingGap = time.Hour
 // slowLeaseListing is how long a listing may take before we say that the leases are not counted yet.
 const slowLeaseListing = 2 * time.Second
 
-var leasesPending = cluster.BlindSpot{Subject: cluster.SubjectLeases, Reason: cluster.ReasonTimeout, Err: "the listing has not ended yet"}
-
 // leaseTracker holds a cluster's number of leases, and decides when to list them. The zero value is ready to use.
 type leaseTracker struct {
 	mu        sync.Mutex // guards the fields below
@@ -74,6 +72,12 @@ func (t *leaseTracker) since(cutoff time.Time) cluster.Opt[float64] {
 	return cluster.Map(t.base, func(base float64) float64 { return max(base+t.balance.Change, 0) })
 }
 
+func (t *leaseTracker) listing() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.isListing
+}
+
 // blindSpots returns one while the first listing is slow, which it is if there are very many leases.
 func (t *leaseTracker) blindSpots() []cluster.BlindSpot {
 	t.mu.Lock()
@@ -81,14 +85,19 @@ func (t *leaseTracker) blindSpots() []cluster.BlindSpot {
 	if !t.isListing || t.base.OK || time.Since(t.listedAt) < slowLeaseListing {
 		return nil
 	}
-	return []cluster.BlindSpot{leasesPending}
+	return []cluster.BlindSpot{{Subject: cluster.SubjectLeases, Reason: cluster.ReasonTimeout, Err: "the listing has not ended yet"}}
 }
 
-// AwaitLeases returns when no slow listing of leases is under way, or when ctx ends.
+// AwaitLeases returns when no listing of leases is under way, or when ctx ends.
 func (f *Fleet) AwaitLeases(ctx context.Context) {
-	isCounting := func(v View) bool { return slices.Contains(v.BlindSpots, leasesPending) }
-	for slices.ContainsFunc(f.Latest(), isCounting) && ctx.Err() == nil {
-		background.Sleep(ctx, slowLeaseListing/4)
+	f.mu.Lock()
+	monitors := slices.Clone(f.monitors)
+	f.mu.Unlock()
+
+	for _, m := range monitors {
+		for m.leases.listing() && ctx.Err() == nil {
+			background.Sleep(ctx, pollInterval)
+		}
 	}
 }
 
