@@ -85,14 +85,14 @@ func (t *leaseTracker) blindSpots() []cluster.BlindSpot {
 	if !t.isListing || t.base.OK || time.Since(t.listedAt) < slowLeaseListing {
 		return nil
 	}
-	return []cluster.BlindSpot{{Subject: cluster.SubjectLeases, Reason: cluster.ReasonTimeout, Err: "the listing has not ended yet"}}
+	return []cluster.BlindSpot{{Subject: cluster.SubjectLeases, Where: "the list of leases", Reason: cluster.ReasonTimeout, Err: "it has not arrived yet"}}
 }
 
 // AwaitLeases returns when no listing of leases is under way, or when ctx ends.
 func (f *Fleet) AwaitLeases(ctx context.Context) {
-	f.mu.Lock()
+	f.mu.RLock()
 	monitors := slices.Clone(f.monitors)
-	f.mu.Unlock()
+	f.mu.RUnlock()
 
 	for _, m := range monitors {
 		for m.leases.listing() && ctx.Err() == nil {

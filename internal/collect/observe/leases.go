@@ -26,6 +26,10 @@ func (o *Observer) CountLeases(ctx context.Context, member cluster.ID) (int, *cl
 	defer cancel()
 
 	count, failure := e.CountLeases(ctx)
-	o.failures.record(requestKey{subject: cluster.SubjectLeases}, failure)
+	failed := map[requestKey]cluster.Failure{}
+	if failure != nil {
+		failed[requestKey{subject: cluster.SubjectLeases, target: e.URL}] = *failure
+	}
+	o.failures.replace(cluster.SubjectLeases, failed)
 	return count, failure
 }

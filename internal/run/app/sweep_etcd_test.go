@@ -132,6 +132,13 @@ func sweepBackgroundRows() []sweepRow {
 		told:   sweepTexts{"metrics": `etcd_monitor_probes_answered_total\{.*op="read_serializable"\} [1-9]`},
 		faults: rpcFaults(failingProbe("read_serializable")),
 	}, {
+		kind: "Lease/LeaseLeases", sites: []string{"internal/collect/etcd/leases.go Lease_LeaseLeases_FullMethodName"},
+		setUp: func(l *sweepLab) string {
+			l.etcd.SetMetricsText(sweepMetrics("0") + "etcd_debugging_lease_granted_total 0\netcd_debugging_lease_revoked_total 0\n")
+			return ""
+		},
+		told: sweepTexts{"metrics": `etcd_monitor_cluster_leases\{`}, faults: rpcFaults(blindFor("leases")),
+	}, {
 		kind: "KV/Put", sites: []string{"internal/collect/observe/probe_write.go KV.Put"},
 		setUp: writing, told: written, faults: rpcFaults(blindFor("write_probe")),
 	}, {

@@ -44,7 +44,7 @@ var sweptElsewhere = []struct{ sites, dir, test string }{
 var requesting = regexp.MustCompile(`(?:^|\.)(` + strings.Join([]string{
 	`(?:KV|Maintenance|Cluster|Lease|Auth)\.(?:Range|Put|DeleteRange|Txn|Compact|Alarm|Status|Defragment|Hash|HashKV|Snapshot|MoveLeader|Downgrade|` +
 		`Member(?:Add|Remove|Update|List|Promote)|Lease[A-Z]\w+|Auth\w+|(?:User|Role)[A-Z]\w+)`,
-	`NewWatchClient`, `clientv3\.New`, `grpc\.NewClient`,
+	`NewWatchClient`, `\w+_FullMethodName`, `clientv3\.New`, `grpc\.NewClient`,
 	`http\.(?:NewRequest\w*|Get|Head|Post\w*|DefaultClient)`, `[cC]lient\.(?:Get|Head|Post\w*)`, `webclient\.New`,
 	`net\.Dial(?:Timeout|TCP|UDP|Unix)?`, `tls\.Dial\w*`, `DialContext`, `HandshakeContext`, `Lookup(?:SRV|Host|IP\w*|NetIP|TXT|CNAME|Addr)`,
 	`sql\.Open\w*`, `stdlib\.OpenDB`, `pgx\.Connect\w*`, `push\.New`, `prometheus\.(?:Query\w*|Series|LabelValues)`, `minio\.New\w*`,
