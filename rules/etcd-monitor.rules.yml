@@ -2691,12 +2691,13 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemoryHigh.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      # Silent for builds of etcd that do not report how many CPUs they may use.
+      # GOMAXPROCS is only an upper bound for a container's limit, so the text gives cores and no share.
+      # Silent for builds of etcd that do not report it.
       - alert: EtcdCPUHigh
         expr: >-
           max by (cluster, member) (
-            rate(etcd_monitor_member_cpu_seconds_total[5m]) / last_over_time(etcd_monitor_member_gomaxprocs[3m])
-          ) > 0.9
+            rate(etcd_monitor_member_cpu_seconds_total[5m]) > 0.9 * last_over_time(etcd_monitor_member_gomaxprocs[3m])
+          )
         for: 15m
         labels: {severity: warning, origin: exporter, kind: cpu_high, type: resource}
         annotations:
@@ -2704,8 +2705,8 @@ groups:
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cpu_high',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cpu_high',member=%q}[2m]))"
             $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-            {{ $labels.member }} in {{ $labels.cluster }} is using {{ $value | printf "%.3g" | humanizePercentage }} of the CPUs
-            available to it. Heartbeats may be late, and the cluster may lose its leader.
+            {{ $labels.member }} in {{ $labels.cluster }} is using {{ $value | printf "%.3g" | humanize }} cores, nearly all
+            that it can. Heartbeats may be late, and the cluster may lose its leader.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was short of CPU.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
           run_on: the exporter's host, as root
@@ -2811,14 +2812,16 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWatcherExplosion.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      # Leases granted minus leases revoked since the member started; an expired
-      # lease counts as revoked. Leases from before the start are missing, so the
-      # member that has been up longest is the most accurate.
+      # If etcd refuses to list the leases, those granted minus those revoked since a member
+      # started are a lower bound.
       - alert: EtcdLeaseExplosion
         expr: >-
-          max by (cluster) (
-            last_over_time(etcd_monitor_member_leases_granted_total[3m])
-            - last_over_time(etcd_monitor_member_leases_revoked_total[3m])
+          (
+            max by (cluster) (last_over_time(etcd_monitor_cluster_leases[10m]))
+            or max by (cluster) (
+              last_over_time(etcd_monitor_member_leases_granted_total[3m])
+              - last_over_time(etcd_monitor_member_leases_revoked_total[3m])
+            )
           )
           > on (cluster) etcd_monitor:threshold{name="leases"}
         for: 15m

@@ -1439,18 +1439,24 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerKeysGrowth.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
         # An expired lease is revoked on every member, so the revocations already
-        # include the expired leases.
+        # include the expired leases. etcd does not report how many leases it has, but no increase
+        # can exceed that number. The increase since the start shows a slow leak, and that of a day
+        # survives a restart.
         - alert: EtcdServerLeaseExplosion
           expr: |-
             max by (cluster, via) (label_replace(label_join(
-              increase(etcd_debugging_lease_granted_total[1h]) - increase(etcd_debugging_lease_revoked_total[1h]) > 100000
+              (
+                last_over_time(etcd_debugging_lease_granted_total[3m]) - last_over_time(etcd_debugging_lease_revoked_total[3m])
+                > increase(etcd_debugging_lease_granted_total[1d]) - increase(etcd_debugging_lease_revoked_total[1d])
+                or increase(etcd_debugging_lease_granted_total[1d]) - increase(etcd_debugging_lease_revoked_total[1d])
+              ) > 100000
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           for: 15m
           labels: {severity: warning, origin: native, kind: lease_explosion, type: resource}
           annotations:
             summary: 'Leases are piling up in etcd cluster {{ $labels.cluster }}.'
             description: |-
-              {{ $labels.cluster }} has {{ $value | printf "%.0f" }} more leases than an hour ago. Clients may be creating leases without reusing or revoking them.
+              {{ $labels.cluster }} has at least {{ $value | printf "%.0f" }} leases. Clients may be creating leases without reusing or revoking them.
             resolved: 'Leases were piling up in etcd cluster {{ $labels.cluster }}.'
             command: etcd-monitor ctl --local lease list | head -1
             run_on: any etcd host in {{ $labels.cluster }}, as root
@@ -1643,12 +1649,12 @@ spec:
             run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFileDescriptorsNearLimit.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-        # Silent for members that do not report how many CPUs they may use (builds
-        # before 3.6).
+        # GOMAXPROCS is only an upper bound for a container's limit, so the text gives cores and no share.
+        # Silent for members that do not report it (builds before 3.6).
         - alert: EtcdServerCPUHigh
           expr: |-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
-              rate(process_cpu_seconds_total[5m]) / last_over_time(go_sched_gomaxprocs_threads[3m]) > 0.9
+              rate(process_cpu_seconds_total[5m]) > 0.9 * last_over_time(go_sched_gomaxprocs_threads[3m])
               and on (cluster, job, instance) last_over_time(etcd_server_id[3m])
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           for: 15m
@@ -1656,7 +1662,7 @@ spec:
           annotations:
             summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is short of CPU.'
             description: |-
-              {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} is using {{ $value | printf "%.3g" | humanizePercentage }} of the CPUs available to it. Heartbeats may be late, and the cluster may lose its leader.
+              {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} is using {{ $value | printf "%.3g" | humanize }} cores, nearly all that it can. Heartbeats may be late, and the cluster may lose its leader.
             resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was short of CPU.'
             command: etcd-monitor diagnose
             run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root

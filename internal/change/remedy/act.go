@@ -169,11 +169,15 @@ func (ctrl *Controller) verifyRemedy(ctx context.Context, p *Proposal) (map[stri
 // checkResolved returns an error unless the problem that the policy addresses is known to be gone.
 func checkResolved(view *fleet.View, p config.Policy) error {
 	after, holds := evaluate(view, p)
+
+	// The summary of the health may be about backups, whose messages not every reader of this error may see.
 	switch {
-	case cluster.IsTrue(holds) || cluster.IsFalse(view.Verdict.HasQuorum):
-		return fmt.Errorf("the problem remains after all steps have run: %s", view.Health.Summary())
+	case cluster.IsFalse(view.Verdict.HasQuorum):
+		return errors.New("the problem remains after all steps have run: the cluster has no quorum")
+	case cluster.IsTrue(holds):
+		return fmt.Errorf("the problem remains after all steps have run: %v", after)
 	case !view.Verdict.HasQuorum.OK:
-		return fmt.Errorf("it is unknown whether the steps helped: %s", view.Health.Summary())
+		return fmt.Errorf("it is unknown whether the steps helped, because the quorum is unknown (%s)", view.Verdict.QuorumUnknown)
 	case !holds.OK:
 		return fmt.Errorf("it is unknown whether the steps helped: %v", after)
 	}

@@ -2029,14 +2029,14 @@ groups:
       - alert: EtcdCPUHigh
         expr: |-
           max by («cluster:», member«keep:, LABEL») (
-            rate(etcd_monitor_member_cpu_seconds_total[5m]) / last_over_time(etcd_monitor_member_gomaxprocs[3m])
-          ) > 0.9
+            rate(etcd_monitor_member_cpu_seconds_total[5m]) > 0.9 * last_over_time(etcd_monitor_member_gomaxprocs[3m])
+          )
         for: 15m
         labels: {severity: warning, origin: exporter, kind: cpu_high, type: resource}
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} is short of CPU.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='cpu_high',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='cpu_high',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }}{{ .Labels.cause }} {{ end -}} {{ $labels.member }} in {{ $labels.«cluster:» }} is using {{ $value | printf "%.3g" | humanizePercentage }} of the CPUs available to it. Heartbeats may be late, and the cluster may lose its leader.
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='cpu_high',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='cpu_high',member=%q}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.member $labels.«cluster:»«keep: $labels.LABEL» $labels.member | query }}{{ .Labels.cause }} {{ end -}} {{ $labels.member }} in {{ $labels.«cluster:» }} is using {{ $value | printf "%.3g" | humanize }} cores, nearly all that it can. Heartbeats may be late, and the cluster may lose its leader.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} was short of CPU.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
           run_on: the exporter's host, as root
@@ -2116,9 +2116,12 @@ groups:
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdLeaseExplosion
         expr: |-
-          max by («cluster:»«keep:, LABEL») (
-            last_over_time(etcd_monitor_member_leases_granted_total[3m])
-            - last_over_time(etcd_monitor_member_leases_revoked_total[3m])
+          (
+            max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_leases[10m]))
+            or max by («cluster:»«keep:, LABEL») (
+              last_over_time(etcd_monitor_member_leases_granted_total[3m])
+              - last_over_time(etcd_monitor_member_leases_revoked_total[3m])
+            )
           ) > on («cluster:»«keep:, LABEL») etcd_monitor:threshold{name="leases"}
         for: 15m
         labels: {severity: warning, origin: exporter, kind: lease_explosion, type: resource}

@@ -1219,14 +1219,18 @@ groups:
       - alert: EtcdServerLeaseExplosion
         expr: |-
           max by («cluster:», via«keep:, LABEL») (label_replace(label_join(
-            increase(etcd_debugging_lease_granted_total«selector:{SELECTOR}»[1h]) - increase(etcd_debugging_lease_revoked_total«selector:{SELECTOR}»[1h]) > «limit:leases_per_hour=100000»
+            (
+              last_over_time(etcd_debugging_lease_granted_total«selector:{SELECTOR}»[3m]) - last_over_time(etcd_debugging_lease_revoked_total«selector:{SELECTOR}»[3m])
+              > increase(etcd_debugging_lease_granted_total«selector:{SELECTOR}»[1d]) - increase(etcd_debugging_lease_revoked_total«selector:{SELECTOR}»[1d])
+              or increase(etcd_debugging_lease_granted_total«selector:{SELECTOR}»[1d]) - increase(etcd_debugging_lease_revoked_total«selector:{SELECTOR}»[1d])
+            ) > «limit:leases=100000»
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
         for: 15m
         labels: {severity: warning, origin: native, kind: lease_explosion, type: resource}
         annotations:
           summary: 'Leases are piling up in etcd cluster {{ $labels.«cluster:» }}.'
           description: >-
-            {{ $labels.«cluster:» }} has {{ $value | printf "%.0f" }} more leases than an hour ago. Clients may be creating leases without reusing or revoking them.
+            {{ $labels.«cluster:» }} has at least {{ $value | printf "%.0f" }} leases. Clients may be creating leases without reusing or revoking them.
           resolved: 'Leases were piling up in etcd cluster {{ $labels.«cluster:» }}.'
           command: etcd-monitor ctl --local lease list | head -1
           run_on: any etcd host in {{ $labels.«cluster:» }}, as root
@@ -1429,7 +1433,7 @@ groups:
       - alert: EtcdServerCPUHigh
         expr: |-
           max by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
-            rate(process_cpu_seconds_total«selector:{SELECTOR}»[5m]) / last_over_time(go_sched_gomaxprocs_threads«selector:{SELECTOR}»[3m]) > 0.9
+            rate(process_cpu_seconds_total«selector:{SELECTOR}»[5m]) > 0.9 * last_over_time(go_sched_gomaxprocs_threads«selector:{SELECTOR}»[3m])
             and on («cluster:», job, instance«keep:, LABEL») last_over_time(etcd_server_id«selector:{SELECTOR}»[3m])
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
         for: 15m
@@ -1437,7 +1441,7 @@ groups:
         annotations:
           summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} is short of CPU.'
           description: >-
-            {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }} is using {{ $value | printf "%.3g" | humanizePercentage }} of the CPUs available to it. Heartbeats may be late, and the cluster may lose its leader.
+            {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }} is using {{ $value | printf "%.3g" | humanize }} cores, nearly all that it can. Heartbeats may be late, and the cluster may lose its leader.
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.«cluster:» }} was short of CPU.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.«cluster:» }}, as root
