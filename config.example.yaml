@@ -153,6 +153,8 @@ monitoring:
   metrics_interval: 10s
   # Maximum duration of a scrape; 0s to use only Prometheus's scrape timeout.
   collector_timeout: 0s
+  # Exporters of one group mean the same cluster by "default". The chart sets this.
+  #exporter_group: shop
   # With --collector.hash: how often to compare the members' data.
   hash_interval: 5m
   probe:
@@ -256,8 +258,6 @@ prometheus:
   cluster_label: cluster
   # Labels to keep on every alert, so that you can route and silence by them.
   #keep_labels: [team, namespace]
-  # Exporters of one group mean the same cluster by "default". The chart sets this.
-  #exporter_group: shop
   # The alerts with severity none are included if a channel is enabled above.
   # "watchdog" keeps only the dead man's switch alert, for you to route.
   #helper_alerts: watchdog

@@ -45,7 +45,7 @@ func collectIdentity(s *sink, view *fleet.View) {
 	}
 
 	// An exporter that is cut off may know no ID yet, or only the one before a restore.
-	others := []string{s.vantage.groupIdentity()}
+	others := []string{s.vantage.groupIdentity(view)}
 	if replaced := view.Track.Replaced; replaced.Main != 0 {
 		others = append(others, s.vantage.identityOf(view, replaced))
 	}
@@ -82,14 +82,22 @@ func (v vantage) identityOf(view *fleet.View, seen cluster.Membership) string {
 	case isNameChosen:
 		return ""
 	}
-	return v.groupIdentity()
+	return v.groupIdentity(view)
 }
 
-func (v vantage) groupIdentity() string {
+// groupIdentity includes the endpoints and the CA, because many sites have a Helm release of the same name.
+func (v vantage) groupIdentity(view *fleet.View) string {
 	if v.group == "" {
 		return ""
 	}
-	return "group " + v.group
+
+	var authorities []string
+	for _, c := range view.Certificates {
+		if c.Kind == "ca" {
+			authorities = append(authorities, fmt.Sprint(c.KeyID, c.NotAfter.Unix()))
+		}
+	}
+	return digestOf(v.group, view.Configured, authorities)
 }
 
 // machinesOf returns the hosts that the endpoints lead to, without duplicates.
@@ -106,5 +114,5 @@ func (v vantage) machinesOf(endpoints []string) []string {
 
 func digestOf(parts ...any) string {
 	sum := sha256.Sum256(fmt.Appendln(nil, parts...))
-	return fmt.Sprintf("local %x", sum[:8])
+	return fmt.Sprintf("%x", sum[:10])
 }

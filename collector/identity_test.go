@@ -12,13 +12,14 @@ import (
 type watcher struct {
 	name, group, host, endpoint string
 	id, replaced                cluster.ID
-	peerURL, clientURL          string
+	peerURL, clientURL, ca      string
 }
 
 // identities returns the exporter's own identity, or "", and all that it exports.
 func (w watcher) identities() (own string, all []string) {
 	list := []cluster.ListedMember{{ID: 1, PeerURLs: []string{w.peerURL}, ClientURLs: []string{w.clientURL}}}
 	view := fleet.View{Verdict: cluster.Verdict{Cluster: w.name}, Configured: []string{w.endpoint}}
+	view.Certificates = []cluster.Certificate{{Kind: "ca", KeyID: w.ca}}
 	if w.id != 0 {
 		view.Track.Seen, view.Track.Replaced = cluster.Membership{Main: w.id, List: list}, cluster.Membership{Main: w.replaced, List: list}
 	}
@@ -59,6 +60,8 @@ func TestOnlyAnExporterOfTheSameClusterContradictsAnother(t *testing.T) {
 		"no ID, with the chart's name":   {both: []change{func(w *watcher) { w.name = "default-events" }}, second: []change{booting}},
 		"no ID, in one release":          {both: []change{grouped}, second: []change{booting}, contradicts: true},
 		"no ID, in another release":      {first: []change{grouped}, second: []change{booting, func(w *watcher) { w.group = "shop/etcd" }}},
+		"no ID, at another site":         {both: []change{grouped}, second: []change{booting, func(w *watcher) { w.ca = "other" }}},
+		"no ID, for other endpoints":     {both: []change{grouped}, second: []change{booting, remote}},
 		"twins":                          {both: []change{onLoopback}},
 		"twins with a name":              {both: []change{onLoopback, named}},
 		"twins in one release":           {both: []change{onLoopback, grouped}},

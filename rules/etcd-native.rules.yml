@@ -168,7 +168,7 @@ groups:
           summary: 'etcd cluster {{ $labels.cluster }} {{ if printf "label_replace(resets(etcd_server:has_quorum[10m]) >= 4, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerQuorumLost\"}" $labels.cluster | query }}keeps losing its{{ else }}has no{{ end }} leader.'
           description: >-
             {{ if $value }}{{ $labels.cluster }} cannot be checked right now. The alert keeps firing until recovery is confirmed
-            {{- else }}Without a leader, writes and linearizable reads fail on all scraped members of {{ $labels.cluster }}{{ end }}.
+            {{- else }}Without a leader, writes and linearizable reads fail on scraped members of {{ $labels.cluster }}{{ end }}.
             Do not remove members or use --force-new-cluster.
           resolved: 'etcd cluster {{ $labels.cluster }} had lost its quorum.'
           command: etcd-monitor diagnose
@@ -477,11 +477,11 @@ groups:
       - record: etcd_server:name_shared
         expr: group by (cluster, job, via) (min_over_time(etcd_server:leaders[5m]) > 1)
 
-      # The peers of each member, by their IDs.
+      # The peers of each member, by their IDs. A series without an ID stands for the member itself.
       - record: etcd_server:namesake_peer
         expr: >-
           group by (cluster, job, via, instance, server_id) (label_replace(label_replace(label_join(
-            etcd_network_peer_round_trip_time_seconds_count or etcd_network_peer_round_trip_time_seconds
+            etcd_network_peer_round_trip_time_seconds_count or etcd_network_peer_round_trip_time_seconds or etcd_server_id
           , "was", "", "job"), "job", "", "cluster", ".+"), "server_id", "$1", "To", "(.*)"))
           and on (cluster, job, via) last_over_time(etcd_server:name_shared[1d])
 
@@ -501,7 +501,7 @@ groups:
         expr: >-
           group by (cluster, job, via) (
             (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m])) == 0
-            and on (cluster, job, via, instance) last_over_time(etcd_server:namesake_peer[1d])
+            and on (cluster, job, via, instance) last_over_time(etcd_server:namesake_peer{server_id!=""}[1d])
             unless on (cluster, job, via, instance) etcd_server:peers_have_leader == 1
           )
 
@@ -513,8 +513,7 @@ groups:
               etcd_server:target and on (cluster, job, instance) max by (cluster, job, instance) (up) == 0
             , "was", "", "job"), "job", "", "cluster", ".+")
             unless on (cluster, job, via, instance) (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m]))
-            and on (cluster, job, via) last_over_time(etcd_server:name_shared[1d])
-            and on (cluster, job, via, instance) last_over_time(etcd_server:has_leader[1d])
+            and on (cluster, job, via, instance) last_over_time(etcd_server:namesake_peer[1d])
             unless on (cluster, job, via, instance) etcd_server:peers_have_leader
           )
 

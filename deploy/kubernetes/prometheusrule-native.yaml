@@ -165,7 +165,7 @@ spec:
           annotations:
             summary: 'etcd cluster {{ $labels.cluster }} {{ if printf "label_replace(resets(etcd_server:has_quorum[10m]) >= 4, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerQuorumLost\"}" $labels.cluster | query }}keeps losing its{{ else }}has no{{ end }} leader.'
             description: |-
-              {{ if $value }}{{ $labels.cluster }} cannot be checked right now. The alert keeps firing until recovery is confirmed {{- else }}Without a leader, writes and linearizable reads fail on all scraped members of {{ $labels.cluster }}{{ end }}. Do not remove members or use --force-new-cluster.
+              {{ if $value }}{{ $labels.cluster }} cannot be checked right now. The alert keeps firing until recovery is confirmed {{- else }}Without a leader, writes and linearizable reads fail on scraped members of {{ $labels.cluster }}{{ end }}. Do not remove members or use --force-new-cluster.
             resolved: 'etcd cluster {{ $labels.cluster }} had lost its quorum.'
             command: etcd-monitor diagnose
             run_on: any etcd host in {{ $labels.cluster }}, as root
@@ -436,11 +436,11 @@ spec:
         # of what is left of the old one.
         - record: etcd_server:name_shared
           expr: group by (cluster, job, via) (min_over_time(etcd_server:leaders[5m]) > 1)
-        # The peers of each member, by their IDs.
+        # The peers of each member, by their IDs. A series without an ID stands for the member itself.
         - record: etcd_server:namesake_peer
           expr: |-
             group by (cluster, job, via, instance, server_id) (label_replace(label_replace(label_join(
-              etcd_network_peer_round_trip_time_seconds_count or etcd_network_peer_round_trip_time_seconds
+              etcd_network_peer_round_trip_time_seconds_count or etcd_network_peer_round_trip_time_seconds or etcd_server_id
             , "was", "", "job"), "job", "", "cluster", ".+"), "server_id", "$1", "To", "(.*)")) and on (cluster, job, via) last_over_time(etcd_server:name_shared[1d])
         # Whether any peer of a member sees a leader, 1 or 0. It is absent if none of them is scraped.
         - record: etcd_server:peers_have_leader
@@ -457,7 +457,7 @@ spec:
           expr: |-
             group by (cluster, job, via) (
               (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m])) == 0
-              and on (cluster, job, via, instance) last_over_time(etcd_server:namesake_peer[1d])
+              and on (cluster, job, via, instance) last_over_time(etcd_server:namesake_peer{server_id!=""}[1d])
               unless on (cluster, job, via, instance) etcd_server:peers_have_leader == 1
             )
         # A member is still a target, but neither it nor any of its peers can be scraped. This lasts a day.
@@ -468,8 +468,7 @@ spec:
                 etcd_server:target and on (cluster, job, instance) max by (cluster, job, instance) (up) == 0
               , "was", "", "job"), "job", "", "cluster", ".+")
               unless on (cluster, job, via, instance) (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m]))
-              and on (cluster, job, via) last_over_time(etcd_server:name_shared[1d])
-              and on (cluster, job, via, instance) last_over_time(etcd_server:has_leader[1d])
+              and on (cluster, job, via, instance) last_over_time(etcd_server:namesake_peer[1d])
               unless on (cluster, job, via, instance) etcd_server:peers_have_leader
             )
     # Removals that only an exporter can detect. Without one, this group records nothing.

@@ -156,6 +156,7 @@ spec:
     # Different clusters under one name, such as "default". The pages combine all exporters of a name, and
     # believe the one with the best news. These series repeat that for each `subject`, so that a healthy
     # cluster cannot hide its namesake's outage. At a site without namesakes, they are empty.
+    # An exporter forgets the ID before a restore when it restarts, so a 0 counts for a day.
     # Tested in internal/tests/ruletest/namesakes_test.go.
     - name: etcd-monitor-namesakes
       rules:
@@ -182,7 +183,7 @@ spec:
                 )
                 or max_over_time(etcd_monitor_cluster_has_quorum[5m])
               )
-              + ignoring (subject) group_right () 0 * last_over_time(etcd_monitor_cluster_identity[5m])
+              + ignoring (subject) group_right () 0 * (last_over_time(etcd_monitor_cluster_identity[5m]) or last_over_time(etcd_monitor_cluster_identity[1d]) == 0)
             ) % 2
             and on (cluster, subject) etcd_monitor:namesake
         # As in EtcdClusterUnreachable.
@@ -199,7 +200,7 @@ spec:
                 )
                 or max_over_time(etcd_monitor_cluster_up[5m])
               )
-              + ignoring (subject) group_right () 0 * last_over_time(etcd_monitor_cluster_identity[5m])
+              + ignoring (subject) group_right () 0 * (last_over_time(etcd_monitor_cluster_identity[5m]) or last_over_time(etcd_monitor_cluster_identity[1d]) == 0)
             ) % 2
             and on (cluster, subject) etcd_monitor:namesake
         # As in EtcdNewConnectionsFailing.
@@ -227,13 +228,14 @@ spec:
               and ignoring (subject) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m]))
             )
         # Exporters that are down or gone, and whose cluster no other exporter is known to watch. The others
-        # may have been restarted since a restore, so their identities of the last day count.
+        # may have been restarted since a restore, so their identities of the last day count. For one
+        # without any, the name has to do.
         - record: etcd_monitor:exporter_without_peer
           expr: |-
             group by (cluster, job, instance) (last_over_time(etcd_monitor_cluster_identity[1d]) == 1) unless on (cluster, job, instance) (
               last_over_time(etcd_monitor_cluster_identity[1d]) == 1
               and on (cluster, subject) (last_over_time(etcd_monitor_cluster_identity[1d]) and on (cluster, job, instance) etcd_monitor_cluster_up)
-            )
+            ) unless on (cluster) (etcd_monitor_cluster_up unless ignoring (subject) etcd_monitor_cluster_identity)
         # Names of which one cluster cannot be measured. What the others report does not end a page.
         - record: etcd_monitor:namesake_unseen
           expr: |-

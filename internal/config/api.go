@@ -22,7 +22,7 @@ type API struct {
 
 	TelemetryPath    string `key:"telemetry_path"`           // without the route prefix; "" means DefaultTelemetryPath
 	NoProcessMetrics bool   `key:"disable_exporter_metrics"` // omit go_* and process_*
-	ExporterGroup    string // prometheus.exporter_group
+	ExporterGroup    string // monitoring.exporter_group
 }
 
 // MetricsPath returns the path at which the metrics are served, without the route prefix.
@@ -43,7 +43,7 @@ func (f *File) API() API {
 	d := f.c.doc
 	a := decode[API](d, "api")
 	a.MaxBenchmarkOps = get[int64](d, "benchmark.max_api_operations")
-	a.ExporterGroup = get[string](d, "prometheus.exporter_group")
+	a.ExporterGroup = get[string](d, "monitoring.exporter_group")
 	if get[bool](d, "api.rate_limit.enabled") {
 		a.Rate, a.Burst = float64(get[int64](d, "api.rate_limit.requests_per_minute"))/60, int(get[int64](d, "api.rate_limit.burst"))
 	}

@@ -51,6 +51,11 @@ var serveKeys = []key{
 		doc: "Key prefixes to watch in every cluster. Changes are recorded as events, which contain key names but never values. " +
 			"The etcd user that etcd-monitor logs in as needs permission to read the keys.",
 	},
+	{
+		path: "monitoring.exporter_group", kind: kindText, flag: "exporter-group", needsRestart: true,
+		doc: "Exporters of one group, with the same endpoints and CA, mean the same cluster by `default`. One that has not reached it yet " +
+			"then does not page while another has. The chart sets this for each release.",
+	},
 	{path: "monitoring.thresholds", kind: kindSection, doc: "Thresholds for the bundled alerting rules, exported as `etcd_monitor_threshold`."},
 
 	{path: "logging", kind: kindSection, doc: "Logging."},

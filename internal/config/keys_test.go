@@ -43,7 +43,7 @@ var samples = map[string]sample{
 	"thresholds.db_quota_ratio_critical": {"0.8 | 1", "0 | -0.1 | .nan | .inf", "is no"},
 
 	"prometheus.cluster_label":  {"etcd_cluster | namespace", "'' | a-b | __a | job | member | inf", "label"},
-	"prometheus.exporter_group": {"'' | monitoring/etcd-monitor", "[a]", ""},
+	"monitoring.exporter_group": {"'' | monitoring/etcd-monitor", "[a]", ""},
 	"prometheus.keep_labels":    {"[] | [team, namespace]", "[a.b] | [le] | [cluster] | [a, a]", ""},
 	"prometheus.custom_rules":   {"{} | {EtcdMemberDown: {for: 15m}}", "{EtcdMemberDwon: {}}", "did you mean"},
 	"prometheus.helper_alerts":  {"true | false | watchdog", "maybe", "is not one of"},

@@ -23,11 +23,6 @@ var prometheusKeys = []key{
 			"Choose a different name, such as `etcd_cluster`, if you already use `cluster` to identify the site.",
 	},
 	{
-		path: "prometheus.exporter_group", kind: kindText, flag: "prometheus.exporter-group", needsRestart: true,
-		doc: "Exporters of one group mean the same cluster by `default`, so one that has not reached it yet does not page while another has. " +
-			"The chart sets this for each release.",
-	},
-	{
 		path: "prometheus.keep_labels", kind: kindList, check: each(unreservedLabel), flag: "prometheus.keep-labels", needsRestart: true,
 		doc: "Labels to keep on every alert and recorded series, such as `team`. They come from the targets or from a cluster's `labels`.",
 	},

@@ -104,7 +104,7 @@ func (j *judgement) judgeClusterNames() {
 		if why := nameCollisionEvidence(namesakes); why != "" {
 			j.addFinding(Finding{
 				Code: codeNamesAlike, Severity: cluster.Critical,
-				Text: "Several clusters share a name, so a healthy cluster can hide a fault in another.",
+				Text: "Several clusters share a name, so alerts cannot say which one has an outage, and can miss a lesser fault.",
 				Advice: fmt.Sprintf("Give each cluster a unique %s label, or add a label that distinguishes them to `prometheus.keep_labels`. "+
 					"If they should be one cluster, run `etcd-monitor diagnose`.", j.site.Label()),
 			}, namesakes[0].identity.String()+": "+why)

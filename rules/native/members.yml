@@ -108,7 +108,7 @@ groups:
           summary: 'etcd cluster {{ $labels.cluster }} {{ if printf "label_replace(resets(etcd_server:has_quorum[10m]) >= 4, \"cluster\", \"$1\", \"job\", \"(.+)\") and on (cluster, via) ALERTS{cluster=%q,alertname=\"EtcdServerQuorumLost\"}" $labels.cluster | query }}keeps losing its{{ else }}has no{{ end }} leader.'
           description: >-
             {{ if $value }}{{ $labels.cluster }} cannot be checked right now. The alert keeps firing until recovery is confirmed
-            {{- else }}Without a leader, writes and linearizable reads fail on all scraped members of {{ $labels.cluster }}{{ end }}.
+            {{- else }}Without a leader, writes and linearizable reads fail on scraped members of {{ $labels.cluster }}{{ end }}.
             Do not remove members or use --force-new-cluster.
           resolved: 'etcd cluster {{ $labels.cluster }} had lost its quorum.'
           command: etcd-monitor diagnose

@@ -12,11 +12,11 @@ groups:
       - record: etcd_server:name_shared
         expr: group by (cluster, job, via) (min_over_time(etcd_server:leaders[5m]) > 1)
 
-      # The peers of each member, by their IDs.
+      # The peers of each member, by their IDs. A series without an ID stands for the member itself.
       - record: etcd_server:namesake_peer
         expr: >-
           group by (cluster, job, via, instance, server_id) (label_replace(label_replace(label_join(
-            etcd_network_peer_round_trip_time_seconds_count or etcd_network_peer_round_trip_time_seconds
+            etcd_network_peer_round_trip_time_seconds_count or etcd_network_peer_round_trip_time_seconds or etcd_server_id
           , "was", "", "job"), "job", "", "cluster", ".+"), "server_id", "$1", "To", "(.*)"))
           and on (cluster, job, via) last_over_time(etcd_server:name_shared[1d])
 
@@ -36,7 +36,7 @@ groups:
         expr: >-
           group by (cluster, job, via) (
             (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m])) == 0
-            and on (cluster, job, via, instance) last_over_time(etcd_server:namesake_peer[1d])
+            and on (cluster, job, via, instance) last_over_time(etcd_server:namesake_peer{server_id!=""}[1d])
             unless on (cluster, job, via, instance) etcd_server:peers_have_leader == 1
           )
 
@@ -48,7 +48,6 @@ groups:
               etcd_server:target and on (cluster, job, instance) max by (cluster, job, instance) (up) == 0
             , "was", "", "job"), "job", "", "cluster", ".+")
             unless on (cluster, job, via, instance) (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m]))
-            and on (cluster, job, via) last_over_time(etcd_server:name_shared[1d])
-            and on (cluster, job, via, instance) last_over_time(etcd_server:has_leader[1d])
+            and on (cluster, job, via, instance) last_over_time(etcd_server:namesake_peer[1d])
             unless on (cluster, job, via, instance) etcd_server:peers_have_leader
           )

@@ -36,7 +36,7 @@ tests:
             exp_annotations:
               summary: etcd cluster east has no leader.
               description: >-
-                Without a leader, writes and linearizable reads fail on all scraped members of east. Do not remove members or use
+                Without a leader, writes and linearizable reads fail on scraped members of east. Do not remove members or use
                 --force-new-cluster.
               resolved: etcd cluster east had lost its quorum.
               command: etcd-monitor diagnose
@@ -47,7 +47,7 @@ tests:
             exp_annotations:
               summary: etcd cluster prod has no leader.
               description: >-
-                Without a leader, writes and linearizable reads fail on all scraped members of prod. Do not remove members or use
+                Without a leader, writes and linearizable reads fail on scraped members of prod. Do not remove members or use
                 --force-new-cluster.
               resolved: etcd cluster prod had lost its quorum.
               command: etcd-monitor diagnose

@@ -32,7 +32,7 @@ var says = regexp.MustCompile
 var claims = []claim{
 	// The quorum.
 	{words: says(`has lost its quorum|has no quorum|has no leader`), holds: reading.showsNoQuorum, lastKnown: true},
-	{words: says(`Writes to \w+ are failing|fail on all scraped members`), holds: reading.showsNoQuorum, window: 4 * time.Minute},
+	{words: says(`Writes to \w+ are failing|fail on scraped members`), holds: reading.showsNoQuorum, window: 4 * time.Minute},
 	{words: says(`The quorum is back`), holds: reading.hasQuorum},
 	{words: says(`keeps losing its (?:quorum|leader)`), holds: func(r reading) bool { return r.spells(reading.showsNoQuorum) > 1 }},
 	{words: says(`enough members are up`), holds: func(r reading) bool { return r.howMany(r.runs) >= r.quorum() }},

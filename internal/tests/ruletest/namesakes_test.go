@@ -107,6 +107,13 @@ func TestOutagesPageUnlessAnExporterOfTheSameClusterContradicts(t *testing.T) {
 	}
 }
 
+// During an upgrade, only some exporters have an identity.
+func TestExporterWithoutIdentityReplacesItsNamesake(t *testing.T) {
+	suite.Rules(t)
+	old := stage{state: "well"}
+	judgePages(t, exporterSeries("c", "first", old, old)+exporterSeries("c", "second", stage{state: "well", identity: "a"}, stage{state: "down"}), pagesAt(2))
+}
+
 func TestNamesakeDoesNotResolveAPage(t *testing.T) {
 	suite.Rules(t)
 	first := exporterSeries("default", "first", slices.Repeat([]stage{{state: "well", identity: "a"}}, 4)...)
@@ -132,15 +139,17 @@ func TestRestorePagesNoLongerThanItsOutage(t *testing.T) {
 	restored, restarted := stage{state: "well", identity: "new", other: "old"}, stage{state: "well", identity: "new"}
 
 	for name, inputs := range map[string]string{
-		"cut off": exporterSeries("c", "first", well, outage, restored) + exporterSeries("c", "second", well, outage, outage),
-		"down":    exporterSeries("c", "first", well, outage, restarted) + exporterSeries("c", "second", well, outage, stage{state: "down"}),
+		"cut off":            exporterSeries("c", "first", well, outage, restored) + exporterSeries("c", "second", well, outage, outage),
+		"cut off for longer": exporterSeries("c", "first", well, outage, restored, restarted) + exporterSeries("c", "second", well, outage, outage, outage),
+		"down":               exporterSeries("c", "first", well, outage, restarted) + exporterSeries("c", "second", well, outage, stage{state: "down"}),
 		"replaced": exporterSeries("c", "first", stage{state: "gone"}, stage{state: "gone"}, restarted) +
 			exporterSeries("c", "second", well, outage, stage{state: "gone"}),
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
+			last := map[string]string{"cut off for longer": pagesAt(4)}[name]
 			const firing = `group(ALERTS{severity="critical",alertstate="firing"})`
-			judgePages(t, inputs, pagesAt(2, "EtcdClusterUnreachable")+expectation("37m", firing)+pagesAt(3))
+			judgePages(t, inputs, pagesAt(2, "EtcdClusterUnreachable")+expectation("37m", firing)+pagesAt(3)+last)
 		})
 	}
 }
@@ -185,12 +194,13 @@ func TestNativePagesTellTheClustersOfOneJobApart(t *testing.T) {
 		inputs        string
 		second, third []string // the pages in these stages
 	}{
-		"no quorum":          {healthy + trio("LNNL", "FDDF", "FDDF"), []string{lost}, []string{lost}},
-		"then no answer":     {healthy + trio("LNDL", "FNDF", "FNDF"), []string{lost}, []string{lost, unreachable}},
-		"a sole member dies": {healthy + nativeMember("b", "LDLL"), []string{unreachable}, nil},
-		"one member fails":   {healthy + trio("LLLL", "FNDF", "FFFF"), nil, nil},
-		"it is retired":      {healthy + trio("L---", "F---", "F---"), nil, nil},
-		"a restore's rest":   {nativeMember("a", "-LLL") + trio("LNNN", "FDDD", "FDDD"), nil, nil},
+		"no quorum":             {healthy + trio("LNNL", "FDDF", "FDDF"), []string{lost}, []string{lost}},
+		"then no answer":        {healthy + trio("LNDL", "FNDF", "FNDF"), []string{lost}, []string{lost, unreachable}},
+		"a sole member dies":    {healthy + nativeMember("b", "LDLL"), []string{unreachable}, nil},
+		"one member fails":      {healthy + trio("LLLL", "FNDF", "FFFF"), nil, nil},
+		"one had failed before": {nativeMember("a", "--LL") + trio("LLLL", "FDDF", "FFFF"), nil, nil},
+		"it is retired":         {healthy + trio("L---", "F---", "F---"), nil, nil},
+		"a restore's rest":      {nativeMember("a", "-LLL") + trio("LNNN", "FDDD", "FDDD"), nil, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

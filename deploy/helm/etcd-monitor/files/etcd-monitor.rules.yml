@@ -105,7 +105,7 @@ groups:
               )
               or max_over_time(etcd_monitor_cluster_has_quorum[5m])
             )
-            + ignoring (subject) group_right () 0 * last_over_time(etcd_monitor_cluster_identity[5m])
+            + ignoring (subject) group_right () 0 * (last_over_time(etcd_monitor_cluster_identity[5m]) or last_over_time(etcd_monitor_cluster_identity[1d]) == 0)
           ) % 2
           and on («cluster:», subject«keep:, LABEL») etcd_monitor:namesake
       - record: etcd_monitor:namesake_up
@@ -121,7 +121,7 @@ groups:
               )
               or max_over_time(etcd_monitor_cluster_up[5m])
             )
-            + ignoring (subject) group_right () 0 * last_over_time(etcd_monitor_cluster_identity[5m])
+            + ignoring (subject) group_right () 0 * (last_over_time(etcd_monitor_cluster_identity[5m]) or last_over_time(etcd_monitor_cluster_identity[1d]) == 0)
           ) % 2
           and on («cluster:», subject«keep:, LABEL») etcd_monitor:namesake
       - record: etcd_monitor:namesake_accepts_connections
@@ -150,7 +150,7 @@ groups:
           group by («cluster:», job, instance«keep:, LABEL») (last_over_time(etcd_monitor_cluster_identity[1d]) == 1) unless on («cluster:», job, instance«keep:, LABEL») (
             last_over_time(etcd_monitor_cluster_identity[1d]) == 1
             and on («cluster:», subject«keep:, LABEL») (last_over_time(etcd_monitor_cluster_identity[1d]) and on («cluster:», job, instance«keep:, LABEL») etcd_monitor_cluster_up)
-          )
+          ) unless on («cluster:»«keep:, LABEL») (etcd_monitor_cluster_up unless ignoring (subject) etcd_monitor_cluster_identity)
       - record: etcd_monitor:namesake_unseen
         expr: |-
           group by («cluster:»«keep:, LABEL») (

@@ -78,7 +78,7 @@ groups:
         annotations:
           summary: 'etcd cluster {{ $labels.«cluster:» }} {{ if printf "label_replace(resets(etcd_server:has_quorum[10m]) >= 4, \"«cluster:»\", \"$1\", \"job\", \"(.+)\") and on («cluster:», via«keep:, LABEL») ALERTS{«cluster:»=%q«keep:,LABEL=%q»,alertname=\"EtcdServerQuorumLost\"}" $labels.«cluster:»«keep: $labels.LABEL» | query }}keeps losing its{{ else }}has no{{ end }} leader.'
           description: >-
-            {{ if $value }}{{ $labels.«cluster:» }} cannot be checked right now. The alert keeps firing until recovery is confirmed {{- else }}Without a leader, writes and linearizable reads fail on all scraped members of {{ $labels.«cluster:» }}{{ end }}. Do not remove members or use --force-new-cluster.
+            {{ if $value }}{{ $labels.«cluster:» }} cannot be checked right now. The alert keeps firing until recovery is confirmed {{- else }}Without a leader, writes and linearizable reads fail on scraped members of {{ $labels.«cluster:» }}{{ end }}. Do not remove members or use --force-new-cluster.
           resolved: 'etcd cluster {{ $labels.«cluster:» }} had lost its quorum.'
           command: etcd-monitor diagnose
           run_on: any etcd host in {{ $labels.«cluster:» }}, as root
@@ -331,7 +331,7 @@ groups:
       - record: etcd_server:namesake_peer
         expr: |-
           group by («cluster:», job, via, instance, server_id«keep:, LABEL») (label_replace(label_replace(label_join(
-            etcd_network_peer_round_trip_time_seconds_count«selector:{SELECTOR}» or etcd_network_peer_round_trip_time_seconds«selector:{SELECTOR}»
+            etcd_network_peer_round_trip_time_seconds_count«selector:{SELECTOR}» or etcd_network_peer_round_trip_time_seconds«selector:{SELECTOR}» or etcd_server_id«selector:{SELECTOR}»
           , "was", "", "job"), "job", "", "«cluster:»", ".+"), "server_id", "$1", "To", "(.*)")) and on («cluster:», job, via«keep:, LABEL») last_over_time(etcd_server:name_shared[1d])
       - record: etcd_server:peers_have_leader
         expr: |-
@@ -346,7 +346,7 @@ groups:
         expr: |-
           group by («cluster:», job, via«keep:, LABEL») (
             (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m])) == 0
-            and on («cluster:», job, via, instance«keep:, LABEL») last_over_time(etcd_server:namesake_peer[1d])
+            and on («cluster:», job, via, instance«keep:, LABEL») last_over_time(etcd_server:namesake_peer{server_id!=""}[1d])
             unless on («cluster:», job, via, instance«keep:, LABEL») etcd_server:peers_have_leader == 1
           )
       - record: etcd_server:namesake_unreachable
@@ -356,8 +356,7 @@ groups:
               etcd_server:target and on («cluster:», job, instance«keep:, LABEL») max by («cluster:», job, instance«keep:, LABEL») (up«selector:{SELECTOR}») == 0
             , "was", "", "job"), "job", "", "«cluster:»", ".+")
             unless on («cluster:», job, via, instance«keep:, LABEL») (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m]))
-            and on («cluster:», job, via«keep:, LABEL») last_over_time(etcd_server:name_shared[1d])
-            and on («cluster:», job, via, instance«keep:, LABEL») last_over_time(etcd_server:has_leader[1d])
+            and on («cluster:», job, via, instance«keep:, LABEL») last_over_time(etcd_server:namesake_peer[1d])
             unless on («cluster:», job, via, instance«keep:, LABEL») etcd_server:peers_have_leader
           )
   - name: etcd-native-removals

@@ -40,7 +40,7 @@ Set prometheusOperator.ownClustersOnly=true in {{ if $theirs }}this release{{ el
 {{- if or (eq . $ours) (regexMatch (printf "^%s$" .) $ours) (regexMatch (printf "^%s$" $ours) .) }}
 
 WARNING: {{ $name }} also covers the cluster {{ $ours }}.
-Its alerts fire twice, and of two clusters with one name, the healthy one hides the outage of the other.
+Its alerts fire twice, and two clusters with one name cannot be told apart in them.
 Give each release its own clusterName and operator.namespaces.
 {{- end }}
 {{- end }}{{ end }}

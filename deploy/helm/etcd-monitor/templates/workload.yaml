@@ -169,9 +169,9 @@ spec:
           env:
             - {name: ETCD_MONITOR_CONFIG_FILE, value: {{ $configFile }}}
             - {name: ETCD_MONITOR_WEB_LISTEN_ADDRESS, value: ":{{ .Values.port }}"}
-            {{- if not (.Values.config.prometheus).exporter_group }}
+            {{- if not (.Values.config.monitoring).exporter_group }}
             # A pod on a node that is booting does not page while another pod sees etcd.
-            - {name: ETCD_MONITOR_PROMETHEUS_EXPORTER_GROUP, value: {{ print .Release.Namespace "/" (include "etcd-monitor.name" .) | toJson }}}
+            - {name: ETCD_MONITOR_EXPORTER_GROUP, value: {{ print .Release.Namespace "/" (include "etcd-monitor.name" .) | toJson }}}
             {{- end }}
             {{- if ((.Values.resources).limits).memory }}
             # Near its limit, Go then collects garbage sooner instead of being killed.
