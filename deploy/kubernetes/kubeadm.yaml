@@ -94,7 +94,7 @@ spec:
             - {name: ETCD_MONITOR_CONFIG_FILE, value: /etc/etcd-monitor/config/etcd-monitor.yml}
             - {name: ETCD_MONITOR_WEB_LISTEN_ADDRESS, value: ":9379"}
             # A pod on a node that is booting does not page while another pod sees etcd.
-            - {name: ETCD_MONITOR_PROMETHEUS_EXPORTER_GROUP, value: "default/etcd-monitor"}
+            - {name: ETCD_MONITOR_EXPORTER_GROUP, value: "default/etcd-monitor"}
             # Near its limit, Go then collects garbage sooner instead of being killed.
             - {name: GOMEMLIMIT, valueFrom: {resourceFieldRef: {resource: limits.memory, divisor: "1"}}}
           workingDir: /tmp
