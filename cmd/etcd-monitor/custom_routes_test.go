@@ -76,12 +76,30 @@ time_intervals: [{name: office, time_intervals: [{weekdays: ['monday:friday']}]}
 	contains(t, stderr+rendered{dir: dir}.read(t, "alertmanager/alertmanager.yml"), []string{"alertmanager.yml is out of date", "in use"}, nil)
 }
 
-func TestAdditionsThatWouldUndoANestedDiscardAreRefused(t *testing.T) {
-	site := routedSite(t, "routes: [{receiver: console, routes: [{matchers: [env = test], receiver: nobody}]}]")
-	code, _, stderr := runCommand(t, "render", "all", "--out="+t.TempDir(), site)
-	if code != 1 || !strings.Contains(stderr, "move that one to the top level") {
-		t.Errorf("exit code %d:\n%s", code, stderr)
+func TestOnlyTheAdditionsAreOmittedIfTheyCannotBeMadeSafe(t *testing.T) {
+	const nested = "routes:\n- {receiver: console, routes: [{matchers: [env = test], receiver: nobody}]}\n"
+	site := routedSite(t, nested+"- {receiver: dba}\nreceivers: [{name: dba, webhook_configs: [{url_file: /url}]}]")
+	neither, dir := routedSite(t, nested), t.TempDir()
+
+	run := func(wantCode int, want string, command ...string) {
+		t.Helper()
+		code, stdout, stderr := runCommand(t, command...)
+		if code != wantCode {
+			t.Errorf("%s exits with %d, want %d", command, code, wantCode)
+		}
+		contains(t, stdout+stderr, []string{"routes.yml:2:3: ", "so no additions.yml can be written", want}, []string{"also pass its pages", "entries from", "inhibit_rules from"})
 	}
+	run(cli.ExitOK, "SUCCESS", "check", "config", site)
+	run(cli.ExitOK, "SUCCESS", "check", "config", neither)
+
+	run(1, "neither alertmanager.yml nor additions.yml", "render", "all", "--out="+dir, neither)
+	if files := filesIn(t, dir); len(files) > 0 {
+		t.Errorf("a failed run wrote %d files", len(files))
+	}
+
+	run(cli.ExitOK, "there is no additions.yml", "render", "all", "--out="+dir, site)
+	write(t, filepath.Join(dir, "alertmanager", "additions.yml"), "earlier")
+	run(cli.ExitOK, "additions.yml is out of date", "render", "all", "--out="+dir, site)
 }
 
 func TestHelperAlertsNeedAChannelByDefault(t *testing.T) {

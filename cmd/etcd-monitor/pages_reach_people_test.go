@@ -42,18 +42,19 @@ var pagingChannelSets = []struct {
 	{alerts: "slack: {enabled: true, webhook_url_file: /s}, pagerduty: {enabled: true, integration_key_file: /p}, no_paging: [staging]", hasChannel: true},
 }
 
-// pagingRoutes are custom routes. Without a channel, those that have noFit give no complete file. The pages of the
-// cluster in discarded must reach nobody, and those of the cluster in once exactly one person at any time.
+// pagingRoutes are custom routes. Without a channel, those that have noFit give no complete file, and those that have
+// noAdditions no additions. The pages of the cluster in discarded must reach nobody, and those of the cluster in once
+// exactly one person at any time. The fields that end in Alone hold for the complete file without a channel.
 var pagingRoutes = []struct {
-	routes, discarded, once, onceWithoutChannel string
-	noFit                                       bool
+	routes, discarded, once, discardedAlone, onceAlone string
+	noFit, noAdditions                                 bool
 }{
 	{noFit: true},
 	{routes: "{matchers: [cluster = billing], receiver: east}", once: "billing"},
 	{routes: "{matchers: [severity = warning], receiver: east}"},
 	{
-		routes:             "{matchers: [cluster = billing], receiver: east, continue: true}, {matchers: [cluster = shop], receiver: west, continue: true}",
-		onceWithoutChannel: "shop",
+		routes:    "{matchers: [cluster = billing], receiver: east, continue: true}, {matchers: [cluster = shop], receiver: west, continue: true}",
+		onceAlone: "shop",
 	},
 	{routes: "{matchers: [cluster = billing], receiver: nobody}", discarded: "billing", noFit: true},
 	{routes: "{matchers: [cluster = billing], receiver: void}, {receiver: east}", discarded: "billing", once: "shop"},
@@ -69,7 +70,37 @@ var pagingRoutes = []struct {
 	{routes: "{matchers: [cluster = billing], receiver: east, continue: true}, {matchers: ['cluster =~ billing|shop'], receiver: console}"},
 	{routes: "{receiver: east, continue: true, routes: [{matchers: [env = prod], active_time_intervals: [day]}]}"},
 	{routes: "{receiver: east, active_time_intervals: [day], routes: [{matchers: [cluster = shop], receiver: west}]}", once: "shop"},
+
+	// A page that is passed on must not fall into a later route to nobody.
+	{routes: shopByDay + "{matchers: ['cluster =~ billing|shop'], receiver: nobody}", discarded: "billing", once: "shop", noFit: true, noAdditions: true},
+	{routes: shopByDay + "{matchers: [cluster = shop, env = prod], receiver: void}, {receiver: west}", once: "shop", noAdditions: true},
+	{routes: shopByDay + "{matchers: [cluster = billing], receiver: nobody}", discarded: "billing", once: "shop", noFit: true},
+	{routes: shopByDay + "{matchers: [cluster = shop], receiver: west}, {matchers: ['cluster =~ billing|shop'], receiver: nobody}", discarded: "billing", once: "shop"},
+	{
+		routes: "{matchers: ['cluster =~ kube.+|shop'], receiver: east, routes: [{matchers: [cluster = kube-etcd], receiver: console}, " +
+			"{matchers: [env = prod], active_time_intervals: [day]}]}, {matchers: ['cluster =~ billing|shop'], receiver: nobody}",
+		discarded: "billing", once: "shop", noAdditions: true,
+	},
+
+	// A nested route to nobody holds.
+	{routes: "{receiver: east, active_time_intervals: [day], routes: [" + dropBilling + "]}, {receiver: west}", discarded: "billing", once: "shop", noAdditions: true},
+	{routes: "{matchers: [severity = critical], receiver: east, continue: true, routes: [" + dropBilling + "]}", discardedAlone: "billing", onceAlone: "shop"},
+	{
+		routes:         "{receiver: east, continue: true, routes: [" + dropBilling + ", {matchers: [cluster = kube-etcd], active_time_intervals: [day]}]}",
+		discardedAlone: "billing", onceAlone: "shop",
+	},
+
+	// A copy that is made only by day does not excuse a gap in another route.
+	{
+		routes: "{matchers: [cluster = shop], receiver: east, active_time_intervals: [day], continue: true}, " +
+			"{receiver: west, continue: true, routes: [{matchers: [env = prod], active_time_intervals: [late]}]}",
+	},
 }
+
+const (
+	shopByDay   = "{matchers: [cluster = shop], receiver: east, active_time_intervals: [day]}, "
+	dropBilling = "{matchers: [cluster = billing], receiver: nobody}"
+)
 
 // pagedSite is one generated file, in place in an Alertmanager.
 type pagedSite struct {
@@ -127,21 +158,30 @@ clusters: [{name: billing, endpoints: ['127.0.0.1:1']}, {name: staging, endpoint
 alerts: {custom_routes_file: routes.yml, watchdog_url_file: /w, `+channels.alerts+"}")
 
 			code, _, stderr := runCommand(t, "render", "all", "--out="+dir, "--config.file="+filepath.Join(dir, "monitor.yml"))
-			complete := filepath.Join(dir, "alertmanager", "alertmanager.yml")
-			_, missing := os.Stat(complete)
-			if code != cli.ExitOK || (missing != nil) != (c.noFit && !channels.hasChannel) {
-				t.Fatalf("%s: exit code %d, and alertmanager.yml: %v\n%s", name, code, missing, stderr)
+			complete, added := filepath.Join(dir, "alertmanager", "alertmanager.yml"), filepath.Join(dir, "alertmanager", "additions.yml")
+			_, noComplete := os.Stat(complete)
+			_, noAdditions := os.Stat(added)
+
+			got := [3]bool{code == cli.ExitOK, noComplete == nil, noAdditions == nil}
+			wantsComplete, wantsAdditions := channels.hasChannel || !c.noFit, channels.hasChannel || !c.noAdditions
+			if want := [3]bool{wantsComplete || wantsAdditions, wantsComplete, wantsAdditions}; got != want {
+				t.Errorf("%s: success, alertmanager.yml and additions.yml: %v, want %v\n%s", name, got, want, stderr)
 			}
-			if !channels.hasChannel {
-				c.once = cmp.Or(c.once, c.onceWithoutChannel)
+
+			if noComplete == nil {
+				site := pagedSite{name: name, discarded: c.discarded, once: c.once, route: withoutEmpty(readRoute(t, complete), channels.receivers)}
+				if !channels.hasChannel {
+					site.discarded, site.once = cmp.Or(c.discarded, c.discardedAlone), cmp.Or(c.once, c.onceAlone)
+				}
+				sites = append(sites, site)
 			}
-			if missing == nil {
-				sites = append(sites, pagedSite{name: name, discarded: c.discarded, once: c.once, route: withoutEmpty(readRoute(t, complete), channels.receivers)})
+			if noAdditions != nil {
+				continue
 			}
 
 			additions := pagedSite{name: "the additions for " + name, discarded: c.discarded, route: &amRoute{Receiver: "theirs"}}
-			if added := readRoute(t, filepath.Join(dir, "alertmanager", "additions.yml")); added != nil {
-				additions.route.Routes = withoutEmpty(added, channels.receivers).Routes
+			if route := readRoute(t, added); route != nil {
+				additions.route.Routes = withoutEmpty(route, channels.receivers).Routes
 			}
 			sites = append(sites, additions)
 		}

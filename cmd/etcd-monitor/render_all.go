@@ -58,8 +58,8 @@ func (r *renderAll) run(ctx context.Context, stdout, stderr io.Writer) error {
 		return err
 	}
 
-	if b.OnlyAdditions {
-		explainMissingConfig(stderr, b)
+	if b.Omitted != "" {
+		explainOmission(stderr, b)
 	}
 	if b.Config.ExternalURL() == nil {
 		fmt.Fprintf(stderr, "%sPrometheus and Alertmanager will look for etcd-monitor at %s: "+
@@ -105,20 +105,36 @@ func (r *renderAll) bundle(ctx context.Context, stderr io.Writer) (b bundle.Bund
 	if err != nil {
 		return b, err
 	}
-	b.OnlyAdditions = routes.LosesPages()
-	b.Delivery, err = alertmanagerConfig(stderr, b.Config, b.Exporter, secretsDir, routes)
-	return b, err
+	if b.Delivery, err = alertmanagerConfig(stderr, b.Config, b.Exporter, secretsDir, routes); err != nil {
+		return b, err
+	}
+
+	switch {
+	case routes.LosesPages() && routes.NoAdditions:
+		return b, errors.New("neither alertmanager.yml nor additions.yml can be written, because some pages would reach nobody: " +
+			"enable a channel, or change the routes as the warnings above say")
+	case routes.LosesPages():
+		b.Omitted = bundle.AlertmanagerConfig
+	case routes.NoAdditions:
+		b.Omitted = bundle.AlertmanagerAdditions
+	}
+	return b, nil
 }
 
-// explainMissingConfig says why alertmanager.yml was not written. An earlier one stays, because an Alertmanager that
-// uses it would not start without it.
-func explainMissingConfig(stderr io.Writer, b bundle.Bundle) {
-	file := b.Path(bundle.AlertmanagerConfig)
+// explainOmission says why one of Alertmanager's files was not written. An earlier one stays, because an Alertmanager
+// that uses it would not start without it.
+func explainOmission(stderr io.Writer, b bundle.Bundle) {
+	purpose, other, reason := "a new", "the additions", noFallback(b.Config)
+	if b.Omitted == bundle.AlertmanagerAdditions {
+		purpose, other, reason = "an existing", "alertmanager.yml", "two of your routes conflict there, as a warning above says"
+	}
+
+	file := b.Path(b.Omitted)
 	if _, err := os.Stat(file); err == nil {
-		fmt.Fprintf(stderr, "%s%s is out of date, so delete it if you use the additions. It was not replaced, because %s\n", cli.WarningPrefix, file, noFallback(b.Config))
+		fmt.Fprintf(stderr, "%s%s is out of date, so delete it if you use %s. It was not replaced, because %s\n", cli.WarningPrefix, file, other, reason)
 		return
 	}
-	fmt.Fprintf(stderr, "etcd-monitor: there is no alertmanager.yml for a new Alertmanager, because %s\n", noFallback(b.Config))
+	fmt.Fprintf(stderr, "etcd-monitor: there is no %s for %s Alertmanager, because %s\n", filepath.Base(file), purpose, reason)
 }
 
 // checkCommand returns a "check prometheus" command line with the same settings as this command.

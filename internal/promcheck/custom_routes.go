@@ -26,6 +26,8 @@ type CustomRoutesReport struct {
 	Notes, Warnings []config.Warning
 	// Gaps is what the rendered routes need, so that every page reaches a person.
 	Gaps amrouting.Gaps
+	// NoAdditions is true if the additions would lose a page, or deliver one that the site discards.
+	NoAdditions bool
 
 	undelivered map[string]bool // by severity; nil if the routes were not tried
 }
@@ -75,6 +77,7 @@ type routeTrial struct {
 	coverages   map[string]coverage
 	undelivered map[string]bool
 	gaps        amrouting.Gaps
+	noAdditions bool
 	now         time.Time
 	err         error
 	// timesErr says why a time interval could not be read. Such an interval counts as leaving a gap.
@@ -294,7 +297,7 @@ func (t *routeTrial) judgePagedWarning(warning possibleAlert, alerts []possibleA
 }
 
 func (t *routeTrial) report() CustomRoutesReport {
-	report := CustomRoutesReport{Gaps: t.gaps, undelivered: t.undelivered}
+	report := CustomRoutesReport{Gaps: t.gaps, NoAdditions: t.noAdditions, undelivered: t.undelivered}
 	file := config.Origin{Source: config.InFile, Name: t.alerts.config.CustomRoutesFile()}
 	if t.timesErr != nil {
 		report.Warnings = append(report.Warnings, config.Warning{Origin: file, Message: "cannot tell whether these routes cover all hours: " + t.timesErr.Error()})

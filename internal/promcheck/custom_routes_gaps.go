@@ -93,7 +93,7 @@ func (t *routeTrial) fallbackFor(tree route, pages []possibleAlert, receiver str
 		if !last.isCustom() {
 			f.IsLast = true
 			if page.suspect != nil {
-				f.Unreliable[page.top.custom.position()] = true
+				t.markUnreliable(tree, page, f.Unreliable)
 				page.suspect.custom.addProblem("fallback", fallbackWarning(page, receiver))
 			}
 			return
@@ -108,6 +108,17 @@ func (t *routeTrial) fallbackFor(tree route, pages []possibleAlert, receiver str
 		last.custom.addProblem("fallback", fallbackWarning(page, receiver))
 	})
 	return f
+}
+
+// markUnreliable marks the route that loses a page. A nested one takes pages from its parent, so it also marks the
+// routes that may have relied on that parent for the rest of the hours.
+func (t *routeTrial) markUnreliable(tree route, page lostPage, marks map[amrouting.Position]bool) {
+	tree.descend(nil, func(r *route, conditions matchers) {
+		needsOthers := r.isCustom() && !t.isAlwaysNotified(r) && (r.Continue || !t.discards(r))
+		if r == page.suspect || page.suspect != page.top && needsOthers && page.canMatch(conditions) {
+			marks[r.custom.position()] = true
+		}
+	})
 }
 
 // closedHours returns times that include all those at which none of the routes notifies anybody.
@@ -127,29 +138,57 @@ func (t *routeTrial) closedHours(ends []route) (hours amrouting.Hours) {
 func (t *routeTrial) releasePages(tree route, pages []possibleAlert, exempt []string) {
 	t.gaps.BesideOwnRoutes = map[amrouting.Position]bool{}
 
+	var released []lostPage
 	t.findLostPages(tree, pages, exempt, func(page lostPage) {
-		last := page.lastEnd()
-		if page.suspect != last.self || page.top.Continue {
+		if page.suspect == page.lastEnd().self && !page.top.Continue {
+			// This lets the pages reach the later routes, which are tried next.
+			page.top.Continue = true
+			t.gaps.BesideOwnRoutes[page.top.custom.position()] = true
+			released = append(released, page)
+		}
+	})
+
+	for _, page := range released {
+		if obstacle := t.obstacleTo(page.top, tree, pages, exempt); obstacle != nil {
+			t.noAdditions = true
+			page.suspect.custom.addProblem("release", obstacleWarning(page, obstacle))
+		}
+	}
+	if !t.noAdditions {
+		for _, page := range released {
+			page.suspect.custom.addProblem("release", lostPageText(page)+", so the additions also pass its pages to your own routes")
+		}
+	}
+}
+
+// obstacleTo returns a route that forbids passing on the pages of a top-level route, or nil. It is either a nested
+// route whose discarding that would undo, or a later route at which the pages would be lost after all.
+func (t *routeTrial) obstacleTo(top *route, tree route, pages []possibleAlert, exempt []string) (obstacle *customRoute) {
+	stopping := route{Routes: filter(tree.Routes, func(r route) bool { return r.isCustom() && !r.Continue })}
+
+	visitTree(top, nil, func(r *route, conditions matchers) {
+		if obstacle != nil || t.isAlwaysNotified(r) {
+			return
+		}
+		if t.discards(r) && slices.ContainsFunc(pages, func(page possibleAlert) bool { return page.canMatch(conditions) }) {
+			obstacle = r.custom
 			return
 		}
 
-		// This lets the pages reach the later routes, which are tried next.
-		page.top.Continue = true
-		t.gaps.BesideOwnRoutes[page.top.custom.position()] = true
-		last.custom.addProblem("release", lostPageText(page)+", so the additions also pass its pages to your own routes")
-
-		route{Routes: []route{*page.top}}.descend(nil, func(r *route, conditions matchers) {
-			matchesPage := slices.ContainsFunc(pages, func(page possibleAlert) bool { return page.canMatch(conditions) })
-			if t.discards(cmp.Or(r.Receiver, r.custom.receiver)) && matchesPage {
-				t.err = fmt.Errorf("%s: %s, and passing its pages on would undo the route at line %d: move that one to the top level",
-					last.custom.origin, lostPageText(page), r.custom.origin.Line)
+		stopping.descend(conditions, func(other *route, both matchers) {
+			if obstacle == nil && !t.isAlwaysNotified(other) {
+				if lost := t.lostAt(r, both, tree, pages, exempt); len(lost) > 0 {
+					obstacle = lost[0].lastEnd().custom
+				}
 			}
 		})
 	})
+	return obstacle
 }
 
-// discards reports whether a route to the receiver shows that the site wants no notification.
-func (t *routeTrial) discards(receiver string) bool {
+// discards reports whether a custom route shows that the site wants no notification.
+func (t *routeTrial) discards(r *route) bool {
+	receiver := cmp.Or(r.Receiver, r.custom.receiver)
 	return len(t.channelsOf[receiver]) == 0 && receiver != "watchdog" && !slices.Contains(config.Channels, receiver)
 }
 
@@ -157,29 +196,18 @@ func (t *routeTrial) discards(receiver string) bool {
 // routes for the exempt clusters, and warns of the pages that are discarded on purpose.
 func (t *routeTrial) findLostPages(tree route, pages []possibleAlert, exempt []string, found func(lostPage)) {
 	try := func(suspect, top *route, conditions matchers) {
-		for _, page := range filter(pages, func(page possibleAlert) bool { return page.canMatch(conditions) }) {
-			page = page.assuming(conditions)
-			if slices.Contains(exempt, page.labels[t.alerts.config.Prometheus().Label()]) {
-				continue
-			}
-
-			ends := tree.walk(route{}, func(r route) (matches, isSure bool) { return page.mustMatchGiven(conditions, r.matchers()), true })
-			endsAtSuspect := suspect == nil || slices.ContainsFunc(ends, func(end route) bool { return end.self == suspect })
-			if !endsAtSuspect || t.alwaysNotify(ends) {
-				continue
-			}
-
-			lost := lostPage{possibleAlert: page, suspect: suspect, top: top, ends: ends}
-			if last := lost.lastEnd(); last.isCustom() && t.discards(last.Receiver) {
-				last.custom.addProblem("discard", discardWarning(page, last.Receiver))
+		for _, page := range t.lostAt(suspect, conditions, tree, pages, exempt) {
+			page.top = top
+			if discard := t.discarding(page.ends); discard != nil {
+				discard.custom.addProblem("discard", discardWarning(page.possibleAlert, discard.Receiver))
 			} else {
-				found(lost)
+				found(page)
 			}
 		}
 	}
 
 	for i := range tree.Routes {
-		route{Routes: tree.Routes[i : i+1]}.descend(nil, func(r *route, conditions matchers) {
+		visitTree(&tree.Routes[i], nil, func(r *route, conditions matchers) {
 			if r.isCustom() && !t.isAlwaysNotified(r) {
 				try(r, &tree.Routes[i], conditions)
 			}
@@ -188,13 +216,48 @@ func (t *routeTrial) findLostPages(tree route, pages []possibleAlert, exempt []s
 	try(nil, nil, nil)
 }
 
-// descend visits the routes below this one in the order of the file, each with all conditions on the way to it.
-func (r route) descend(above matchers, visit func(r *route, conditions matchers)) {
-	for i := range r.Routes {
-		conditions := slices.Concat(above, r.Routes[i].matchers())
-		visit(&r.Routes[i], conditions)
-		r.Routes[i].descend(conditions, visit)
+// lostAt returns the pages that meet the conditions, end at the suspect, if there is one, and reach nobody at some time.
+func (t *routeTrial) lostAt(suspect *route, conditions matchers, tree route, pages []possibleAlert, exempt []string) (lost []lostPage) {
+	for _, page := range pages {
+		page = page.assuming(conditions)
+		if !page.canMatch(conditions) || slices.Contains(exempt, page.labels[t.alerts.config.Prometheus().Label()]) {
+			continue
+		}
+
+		ends := tree.walk(route{}, func(r route) (matches, isSure bool) { return page.mustMatchGiven(conditions, r.matchers()), true })
+		endsAtSuspect := suspect == nil || slices.ContainsFunc(ends, func(end route) bool { return end.self == suspect })
+		if endsAtSuspect && !t.alwaysNotify(ends) {
+			lost = append(lost, lostPage{possibleAlert: page, suspect: suspect, ends: ends})
+		}
 	}
+	return lost
+}
+
+// discarding returns the end at which the site discards a page on purpose, or nil. It is the last custom route, which
+// counts even if its parent continues.
+func (t *routeTrial) discarding(ends []route) *route {
+	custom := filter(ends, route.isCustom)
+	if len(custom) == 0 {
+		return nil
+	}
+	if last := &custom[len(custom)-1]; t.discards(last) && (!last.Continue || len(custom) == len(ends)) {
+		return last
+	}
+	return nil
+}
+
+// descend visits the routes below this one in the order of the file, each with all conditions on the way to it.
+func (r route) descend(above matchers, do func(r *route, conditions matchers)) {
+	for i := range r.Routes {
+		visitTree(&r.Routes[i], above, do)
+	}
+}
+
+// visitTree is like descend, but begins with the route itself.
+func visitTree(r *route, above matchers, do func(r *route, conditions matchers)) {
+	conditions := slices.Concat(above, r.matchers())
+	do(r, conditions)
+	r.descend(conditions, do)
 }
 
 // assuming returns the alert with the values that the conditions prescribe for its wildcards.

@@ -77,6 +77,12 @@ func fallbackWarning(page lostPage, receiver string) string {
 	return fmt.Sprintf("%s, so such a page goes to %q instead", lostPageText(page), receiver)
 }
 
+func obstacleWarning(page lostPage, obstacle *customRoute) string {
+	return fmt.Sprintf("%s, and passing its pages on conflicts with the route to %q at line %d, so no additions.yml can be written: "+
+		"notify somebody of them at all hours, or make that route the first, matching only what you want to discard",
+		lostPageText(page), obstacle.receiver, obstacle.origin.Line)
+}
+
 func mutedWarning(r *rule, pager string, sources []string) string {
 	advice := "no setting makes it a page, so route those alerts there too"
 	for _, alert := range config.BundledAlerts {

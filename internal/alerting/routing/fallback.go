@@ -6,6 +6,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/alerting/yamlnode"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // Gaps says where the custom routes would keep a page from everybody, for each way in which they are rendered.
@@ -23,7 +24,7 @@ type Fallback struct {
 	Stops map[Position]Hours
 	// IsLast is true if a page can pass all routes without reaching anybody, because there is no channel.
 	IsLast bool
-	// Unreliable has the top-level routes that a page can match and pass without reaching anybody.
+	// Unreliable has the routes at which a page can end, and go on, without reaching anybody.
 	Unreliable map[Position]bool
 }
 
@@ -43,20 +44,42 @@ func (f Fallback) pageLeaves(custom []*yaml.Node, channels []string) []*yaml.Nod
 		return append(custom, channelRoutes(channels)...)
 	}
 
-	leaves := f.closeStops(custom)
 	if !f.IsLast {
-		return append(leaves, channelRoutes(channels)...)
+		return append(f.closeStops(custom), channelRoutes(channels)...)
 	}
 
-	// A page that has been copied to somebody must end before the fallback.
+	// A page that has been copied to somebody, or discarded, must end before the fallback.
+	var whole, partial []*yaml.Node
 	for _, route := range custom {
-		if continues(route) && !f.Unreliable[PositionOf(route)] {
-			end := twinOf(route, "nobody")
-			yamlnode.Set(end, "routes", yamlnode.Sequence(channelRoutes(channels)...))
-			leaves = append(leaves, end)
+		switch {
+		case !continues(route):
+		case f.isReliable(route):
+			whole = append(whole, f.ending(route, channels))
+		case len(childRoutes(route)) > 0:
+			partial = append(partial, f.ending(route, channels))
 		}
 	}
-	return append(leaves, channelRoutes(append(channels, f.Receiver))...)
+	return slices.Concat(f.closeStops(custom), whole, partial, channelRoutes(append(channels, f.Receiver)))
+}
+
+func (f Fallback) isReliable(route *yaml.Node) bool {
+	return !f.Unreliable[PositionOf(route)] && !slices.ContainsFunc(childRoutes(route), func(child *yaml.Node) bool { return !f.isReliable(child) })
+}
+
+// ending returns a route that takes the pages of the given one to the channels. Those that end at an unreliable part
+// of it also go to the fallback.
+func (f Fallback) ending(route *yaml.Node, channels []string) *yaml.Node {
+	var children []*yaml.Node
+	if !f.isReliable(route) {
+		children = lists.Map(childRoutes(route), func(child *yaml.Node) *yaml.Node { return f.ending(child, channels) })
+	}
+	if f.Unreliable[PositionOf(route)] {
+		channels = append(slices.Clone(channels), f.Receiver)
+	}
+
+	end := twinOf(route, "nobody")
+	yamlnode.Set(end, "routes", yamlnode.Sequence(append(children, channelRoutes(channels)...)...))
+	return end
 }
 
 // closeStops puts routes to the fallback before each of the Stops. It modifies the routes that it is given.

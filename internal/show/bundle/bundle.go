@@ -28,15 +28,18 @@ type Bundle struct {
 	Config   *config.File
 	Rules    rules.Options
 	Delivery *rules.Delivery
-	// OnlyAdditions omits the complete Alertmanager configuration, for a site where that would lose pages.
-	OnlyAdditions bool
+	// Omitted is AlertmanagerConfig or AlertmanagerAdditions, for a site where that file would lose pages.
+	Omitted string
 }
 
 // AlertmanagerDir is the subdirectory of a bundle that contains the files returned by [Alertmanager].
 const AlertmanagerDir = "alertmanager"
 
-// AlertmanagerConfig is the name of the complete Alertmanager configuration in a bundle.
-const AlertmanagerConfig = AlertmanagerDir + "/alertmanager.yml"
+// The names in a bundle of the configuration for a new Alertmanager, and of the entries for an existing one.
+const (
+	AlertmanagerConfig    = AlertmanagerDir + "/alertmanager.yml"
+	AlertmanagerAdditions = AlertmanagerDir + "/additions.yml"
+)
 
 // Files returns all files of the bundle.
 func (b Bundle) Files() ([]File, error) {
@@ -102,14 +105,11 @@ func (b Bundle) alertmanagerFiles() ([]File, error) {
 	files, err := Alertmanager(b.Delivery, b.Rules.Site)
 	additions, failed := b.alertmanagerAdditions()
 
-	files = append(files, File{Name: "additions.yml", Text: additions})
 	for i := range files {
 		files[i].Name = path.Join(AlertmanagerDir, files[i].Name)
 	}
-	if b.OnlyAdditions {
-		files = slices.DeleteFunc(files, func(f File) bool { return f.Name == AlertmanagerConfig })
-	}
-	return files, errors.Join(err, failed)
+	files = append(files, File{Name: AlertmanagerAdditions, Text: additions})
+	return slices.DeleteFunc(files, func(f File) bool { return f.Name == b.Omitted }), errors.Join(err, failed)
 }
 
 // Alertmanager returns the files of a new Alertmanager: its configuration, templates and secrets.
