@@ -79,7 +79,7 @@ func fallbackWarning(page lostPage, receiver string) string {
 
 func obstacleWarning(page lostPage, obstacle *customRoute) string {
 	return fmt.Sprintf("%s, and passing its pages on conflicts with the route to %q at line %d, so no additions.yml can be written: "+
-		"notify somebody of them at all hours, or make that route the first, matching only what you want to discard",
+		"notify somebody of them at all hours, or put that route first at the top level, matching only what you want to discard",
 		lostPageText(page), obstacle.receiver, obstacle.origin.Line)
 }
 
