@@ -48,7 +48,7 @@ func (m Manifest) validate() error {
 // the state of its alerts. The chart's prometheusrule.yaml contains the same list.
 var additionalGroups = []string{
 	"backups", "benchmark", "causes", "duties", "growth", "input", "keys", "latency-bounds",
-	"members", "raft", "resources", "restarts", "returns", "thresholds", "writes",
+	"members", "namesakes", "raft", "resources", "restarts", "returns", "thresholds", "writes",
 }
 
 // maxAppliedSize is the maximum size of a PrometheusRule object as JSON, in bytes. kubectl apply stores that
