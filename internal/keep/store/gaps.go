@@ -4,10 +4,16 @@ import (
 	"context"
 	"slices"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// maxCoverageSteps keeps the search for gaps below Prometheus's limit of 11,000 points.
-const maxCoverageSteps = 10_000
+const (
+	// maxCoverageSteps keeps the search for gaps below Prometheus's limit of 11,000 points.
+	maxCoverageSteps = 10_000
+	// maxScrapeInterval is the longest supported time between two samples in Prometheus.
+	maxScrapeInterval = 2 * time.Minute
+)
 
 // ReadWithoutGaps reads an archive and fills its gaps from the points in memory, so that a failed scrape or a dropped
 // write hides no outage. The points must be sorted. Those that are [Past.Newer] are left to the caller.
@@ -25,12 +31,14 @@ func ReadWithoutGaps(ctx context.Context, a Archive, s Span, points []Point) (Pa
 
 	// In short steps, the rows themselves show the gaps.
 	if past.Step < time.Minute {
-		past.Include(past.lacking(points))
+		past.Include(past.lacking(points, 0))
 		return past, nil
 	}
 
-	// Except for the mean and the percentile, it does no harm if a point counts twice.
-	if s.Aggregate != Avg && s.Aggregate != P95 {
+	// Except for the mean and the percentile, it does no harm if a point counts twice. However, no point can
+	// lower a maximum that Prometheus repeats from before an outage.
+	mayRepeatMax := past.Aggregated && s.Aggregate == Max
+	if s.Aggregate != Avg && s.Aggregate != P95 && !mayRepeatMax {
 		past.Include(points)
 		return past, nil
 	}
@@ -42,42 +50,101 @@ func ReadWithoutGaps(ctx context.Context, a Archive, s Span, points []Point) (Pa
 		return Past{}, err
 	}
 
-	lacking, starts := coverage.lacking(points), past.starts()
-	cannotBeWeighed := func(p Point) bool {
-		_, hasRow := slices.BinarySearchFunc(starts, stepStartFrom(past.origin(), p.At, past.Step), time.Time.Compare)
-		return past.Aggregated && hasRow
+	past.Partial = past.Partial || coverage.Partial
+	if past.Aggregated {
+		past.replaceIncompleteSteps(points, &coverage, s.Aggregate)
+	} else {
+		past.Include(coverage.lacking(points, 0))
 	}
-	past.Partial = past.Partial || coverage.Partial || slices.ContainsFunc(lacking, cannotBeWeighed)
-	past.Include(lacking)
 	return past, nil
 }
 
-// lacking returns the points for which there is no row. It needs the time since the previous point, and so skips
-// the first.
-func (p *Past) lacking(points []Point) []Point {
+// replaceIncompleteSteps takes each step in which coverage lacks a point from memory, because a point cannot be
+// weighed against an aggregate.
+func (p *Past) replaceIncompleteSteps(points []Point, coverage *Past, a Aggregate) {
+	stepOf := func(t time.Time) time.Time { return stepStartFrom(p.origin(), t, p.Step).UTC() }
+	kept := map[time.Time]bool{}
+	for i := range p.Rows {
+		kept[stepOf(p.Rows[i].At)] = true
+	}
+
+	// A step that begins before memory cannot be replaced. It is partial if it lacks more than a healthy
+	// Prometheus misses between two scrapes.
+	first := stepOf(points[0].At)
+	irreplaceable := func(point Point) bool {
+		return stepOf(point.At).Equal(first) && kept[first] && !CoversSince(points, first)
+	}
+	p.Partial = p.Partial || a != Max && slices.ContainsFunc(coverage.lacking(points, maxScrapeInterval), irreplaceable)
+	for _, point := range slices.DeleteFunc(coverage.lacking(points, 0), irreplaceable) {
+		delete(kept, stepOf(point.At))
+	}
+
+	for i := range p.Rows {
+		for f := range Metrics {
+			if !kept[stepOf(p.Rows[i].At)] && Metrics[f].Worst != a { // The worst value counts, whoever saw it.
+				p.Rows[i].Sums[f] = Sum{}
+			}
+		}
+	}
+	p.Include(slices.DeleteFunc(points, func(point Point) bool { return a != Max && kept[stepOf(point.At)] }))
+}
+
+// lacking returns the points for which there is no row, or whose outage no row shows: a row may repeat an earlier
+// sample, or cover only a part of its step. Rows count up to slack away from the point.
+func (p *Past) lacking(points []Point, slack time.Duration) []Point {
 	var lacking []Point
-	starts := p.starts()
-	for i := 1; i < len(points); i++ {
-		// A database moves a point back to the start of its interval, which may be in an earlier step.
-		earliest := points[i].At
-		if earliest.Sub(points[i-1].At) > p.Step {
+	starts, outages := p.starts()
+	for i, point := range points {
+		// A database moves a point back to the start of its interval, which may be in an earlier step. The interval
+		// of the first point is unknown.
+		earliest := point.At
+		if i > 0 && earliest.Sub(points[i-1].At) > p.Step {
 			earliest = points[i-1].At
 		}
+		from, to := stepStartFrom(p.origin(), earliest.Add(-slack), p.Step), point.At.Add(slack)
 
-		next, _ := slices.BinarySearchFunc(starts, stepStartFrom(p.origin(), earliest, p.Step), time.Time.Compare)
-		if next == len(starts) || starts[next].After(points[i].At) {
-			lacking = append(lacking, points[i])
+		hasRow := anyBetween(starts, from, to)
+		hidden := func(o outage) bool { return !anyBetween(outages[o], from, to) }
+		if !hasRow && i > 0 || hasRow && slices.ContainsFunc(outagesOf(point.Rows()...), hidden) {
+			lacking = append(lacking, point)
 		}
 	}
 	return lacking
 }
 
-// starts returns the times of the rows, sorted.
-func (p *Past) starts() []time.Time {
-	starts := make([]time.Time, len(p.Rows))
-	for i := range p.Rows {
-		starts[i] = p.Rows[i].At
+// outage identifies a 1-or-0 metric of the cluster or a member that was 0.
+type outage struct {
+	member cluster.ID
+	metric Metric
+}
+
+func outagesOf(rows ...Row) []outage {
+	var outages []outage
+	for i := range rows {
+		for f, sum := range rows[i].Sums {
+			if Metrics[f].Worst == Min && sum.N > 0 && sum.Min == 0 {
+				outages = append(outages, outage{rows[i].Member, Metric(f)})
+			}
+		}
 	}
-	slices.SortFunc(starts, time.Time.Compare)
-	return starts
+	return outages
+}
+
+// starts returns the times of all rows, and of those that show each outage, sorted.
+func (p *Past) starts() (all []time.Time, outages map[outage][]time.Time) {
+	outages = map[outage][]time.Time{}
+	for _, r := range p.Rows {
+		all = append(all, r.At)
+		for _, o := range outagesOf(r) {
+			outages[o] = append(outages[o], r.At)
+		}
+	}
+	slices.SortFunc(all, time.Time.Compare)
+	return all, outages
+}
+
+// anyBetween reports whether one of the sorted times is between from and to, both included.
+func anyBetween(times []time.Time, from, to time.Time) bool {
+	i, _ := slices.BinarySearchFunc(times, from, time.Time.Compare)
+	return i < len(times) && !times[i].After(to)
 }
