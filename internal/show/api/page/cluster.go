@@ -243,12 +243,28 @@ func readFact(view *fleet.View) fact {
 		f.Note = "linearizable reads are failing"
 	}
 
-	slowest := 0.0
+	slowest, measured := 0.0, map[string]bool{}
 	for _, l := range view.Latency {
-		if q, ok := l.Quantiles[0.95]; ok && l.Op == "read_linearizable" && q > slowest {
+		q, ok := l.Quantiles[0.95]
+		if !ok || l.Op != "read_linearizable" {
+			continue
+		}
+		measured[l.Member] = true
+		if q > slowest {
 			slowest = q
 			f.Value, f.Note = formatSeconds(cluster.Known(q)), "p95 via "+l.Member
 		}
+	}
+
+	// A member without a percentile, such as one that has died, may be the slowest.
+	var unmeasured []string
+	for i := range view.Verdict.Members {
+		if m := &view.Verdict.Members[i]; !m.Learner && !measured[m.Label] {
+			unmeasured = append(unmeasured, m.Label)
+		}
+	}
+	if slowest > 0 && len(unmeasured) > 0 {
+		f.Value, f.Note = "≥ "+f.Value, f.Note+", unknown for "+strings.Join(unmeasured, ", ")
 	}
 	return f
 }
