@@ -75,7 +75,12 @@ func (p *Past) replaceIncompleteSteps(points []Point, coverage *Past, a Aggregat
 		return stepOf(point.At).Equal(first) && kept[first] && !CoversSince(points, first)
 	}
 	p.Partial = p.Partial || a != Max && slices.ContainsFunc(coverage.lacking(points, maxScrapeInterval), irreplaceable)
-	for _, point := range slices.DeleteFunc(coverage.lacking(points, 0), irreplaceable) {
+
+	lacking := coverage.lacking(points, 0)
+	if a == Avg { // coverage may repeat an outage from the previous step, which this mean does not contain.
+		lacking = append(lacking, p.lacking(points, 0)...)
+	}
+	for _, point := range slices.DeleteFunc(lacking, irreplaceable) {
 		delete(kept, stepOf(point.At))
 	}
 
@@ -122,7 +127,7 @@ func outagesOf(rows ...Row) []outage {
 	var outages []outage
 	for i := range rows {
 		for f, sum := range rows[i].Sums {
-			if Metrics[f].Worst == Min && sum.N > 0 && sum.Min == 0 {
+			if Metrics[f].Worst == Min && sum.Total < sum.N {
 				outages = append(outages, outage{rows[i].Member, Metric(f)})
 			}
 		}

@@ -121,7 +121,7 @@ func TestHistoryIsPartialOnlyIfPrometheusMissedAnOutage(t *testing.T) {
 
 				// Every site also has an outage that Prometheus records, except for its edges.
 				age, lagging := at.Sub(begin), end.Sub(at) <= site.lag
-				if lagging || age > 30*time.Minute+45*time.Second && age < 40*time.Minute+10*time.Second {
+				if lagging || age > 30*time.Minute+45*time.Second && age < 45*time.Minute+20*time.Second {
 					outageAt(&p)
 				}
 
@@ -148,6 +148,14 @@ func TestHistoryIsPartialOnlyIfPrometheusMissedAnOutage(t *testing.T) {
 					if got := q.ask(t, h).Partial; got != want {
 						t.Errorf("%s: partial is %t", q.path(), got)
 					}
+				}
+			}
+
+			// The end of the outage is in this step, although no rare scrape within the step sees it.
+			q := historyQuestion{from: begin, to: begin.Add(50 * time.Minute), step: 5 * time.Minute, aggregate: "avg"}
+			for _, s := range q.ask(t, h).Series {
+				if last := s.Points[len(s.Points)-1]; last[1] == 1 {
+					t.Errorf("%s: %s shows no outage in the last step", q.path(), s.Metric)
 				}
 			}
 		})
