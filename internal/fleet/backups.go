@@ -3,7 +3,9 @@ package fleet
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"slices"
 	"sync"
@@ -31,6 +33,7 @@ type Backups struct {
 	// OK is true if the check succeeded. If it is false, State is empty.
 	OK      bool
 	Failure string // the error, if the check failed
+	Denied  bool   // it failed because this process may not read the files
 	// Proof is set if the configuration requires test restores.
 	Proof bool
 	List  []store.Backup // newest first
@@ -119,7 +122,7 @@ func (m *monitor) checkBackups(ctx context.Context, c config.Backups, owner back
 	}
 	state, err := m.findBackups(ctx, c, owner)
 	if err != nil {
-		b := &Backups{Proof: c.Proven, Failure: err.Error()}
+		b := &Backups{Proof: c.Proven, Failure: err.Error(), Denied: errors.Is(err, fs.ErrPermission)}
 		if ctx.Err() == nil {
 			m.logBackups(c.Place, b)
 		}

@@ -22,6 +22,7 @@ const (
 // Backups describes the contents of a cluster's backup location.
 type Backups struct {
 	Failure string    // why the location cannot be read; if set, the other fields are empty
+	Denied  bool      // the failure is only that we may not read it
 	Newest  time.Time // when the newest backup was taken, or zero if there is none
 	Hazards []Hazard
 }
@@ -61,7 +62,7 @@ func findMissingBackups(s *detectorRun) {
 	switch age := s.Now.Sub(b.Newest); {
 	case !configured:
 	case b.Failure != "":
-		s.add(BackupsUnreadable, cluster.Warning, "", "The backups cannot be read. The error is: %s", b.Failure)
+		s.add(BackupsUnreadable, cluster.Warning, "", "The backups cannot be read. The error is: %s", b.Failure).mayBeHarmless = b.Denied
 	case b.Newest.IsZero():
 		s.add(SnapshotNeverTaken, cluster.Warning, "", "No backup was found.")
 	case s.exceeds(age.Seconds(), config.ThresholdSnapshotMaxAge):

@@ -185,7 +185,11 @@ func expiryAlertTexts(id ID, c cluster.Certificate) []string {
 	kind := strings.NewReplacer("_chain", " CA", "ca", "CA").Replace(c.Kind)
 	which := "The " + kind + " certificate"
 
-	return []string{which + " " + cmp.Or(c.File, c.Subject) + state, which + state}
+	name := c.File
+	if name == "" || isPinned(c) {
+		name = c.Subject
+	}
+	return []string{which + " " + name + state, which + state}
 }
 
 // peersUnaffected reports whether a fault in the certificate is known not to affect peer connections. A member
@@ -281,6 +285,7 @@ func addMismatch(s *detectorRun, id ID, c cluster.Certificate, what string) *Fin
 	f.certMember, f.isServerCert, f.peersUnaffected = s.presenterOf(c), c.Kind == "server", s.peersUnaffected(c)
 	f.isPeerCert = c.Kind == "peer"
 	f.isAutoTLS = isAutoTLS(c)
+	f.mayBeHarmless = f.isPeerCert && len(s.Verdict.List) == 1 // No peer verifies it.
 
 	which := "The " + c.Kind + " certificate "
 	f.alertTexts = []string{which + what, which + mismatchAlertTexts[id]}

@@ -82,8 +82,8 @@ const (
 	// Advisory marks findings that leave the health as it is, because they are about etcd-monitor or another
 	// cluster, or about a risk that working clusters commonly have.
 	Advisory Trait = 1 << iota
-	// Cause marks findings that explain slowness. They are reported as faults, but rest on a few seconds, so it
-	// is their symptoms that decide the health.
+	// Cause marks findings that explain others, and are always reported as faults. Unless they are about this
+	// host, they rest on a few seconds, so it is their symptoms that decide the health.
 	Cause
 	// Remembered marks findings that rest on a running exporter's history or configuration. diagnose takes them over.
 	Remembered

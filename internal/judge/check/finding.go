@@ -112,7 +112,8 @@ type aboutCertificate struct {
 // healthSeverity returns what the finding means for the cluster's health, which is Info if it means nothing.
 func (f Finding) healthSeverity() cluster.Severity {
 	isPast := f.hasEnded() || f.Source == Log
-	if isPast || f.mayBeHarmless || f.ID.Has(Advisory|Cause) {
+	explainsSlowness := f.ID.Has(Cause) && f.Source != Host
+	if isPast || explainsSlowness || f.mayBeHarmless || f.ID.Has(Advisory) {
 		return cluster.Info
 	}
 
@@ -120,7 +121,7 @@ func (f Finding) healthSeverity() cluster.Severity {
 	// takes effect, there is a finding about the outage too.
 	isHostFlaw := f.Source == Host && f.ID != MemberStopped && f.ID != OutOfDiskSpace
 	isRisk := isHostFlaw || f.ID.Check().Subject == Versions
-	if f.Severity == cluster.Critical && isRisk || f.ID.Has(HarmfulAtStart) {
+	if f.Severity == cluster.Critical && isRisk {
 		return cluster.Warning
 	}
 	return f.Severity

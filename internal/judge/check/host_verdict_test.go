@@ -116,6 +116,7 @@ func TestHostProblemsDetermineHealthState(t *testing.T) {
 	}{
 		{name: "it works", given: running, want: cluster.Healthy},
 		{name: "only its next start fails", given: all(running, flags("--novel=1")), want: cluster.Degraded},
+		{name: "its next start removes the others", given: all(running, forced(0)), want: cluster.Degraded},
 		{name: "the others go on", given: all(othersGoOn, noRoomForALog), want: cluster.Degraded, stops: check.DiskFull},
 		{name: "a certain cause", given: file("key-file", missing), want: cluster.Unhealthy, stops: check.CertificateFiles},
 		{name: "a possible cause", given: twin, want: cluster.Unhealthy},

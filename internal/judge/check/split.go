@@ -182,6 +182,7 @@ func (h Health) withUnconfirmedPeers(doubts []string) Health {
 	}
 
 	f := Finding{ID: InitialClusterIgnored, Severity: cluster.Warning, Source: Host, Text: doubts[0], Figures: doubts[1:]}
+	f.mayBeHarmless = true
 	f.fixSteps = singleStep("Run diagnose on that host, and check that no client of this cluster still uses it. " +
 		"If the address now belongs to another cluster, remove it from --initial-cluster.")
 	return h.With(f)
