@@ -291,9 +291,9 @@ func sortedRows(rows map[rowKey]*store.Row) []store.Row {
 // queryMemberIDs returns the IDs of all members that the cluster had during the span, keyed by label. It also sets
 // past.Labels.
 func queryMemberIDs(ctx context.Context, server *compatClient, selector string, s store.Span, past *store.Past) (map[string]cluster.ID, error) {
-	// One window for the whole span would exceed Grafana Cloud's limit of 32 days.
+	// One window for the whole span would exceed Grafana Cloud's limit of 32 days. A short step may repeat an earlier scrape.
 	const info = "group by (member, member_id) (last_over_time(etcd_monitor_member_info%s[%s] offset 1ms))"
-	matrix, err := server.query(ctx, fmt.Sprintf(info, selector, model.Duration(past.Step)), s, past.Step)
+	matrix, err := server.query(ctx, fmt.Sprintf(info, selector, model.Duration(max(past.Step, oneScrapeWindow))), s, past.Step)
 	if err != nil {
 		return nil, err
 	}
