@@ -26,6 +26,11 @@ type restartHistory struct {
 
 	isDown  bool
 	outages []time.Time // when the latest outages began, oldest first, except those that the process survived
+
+	// These fields describe the last round in which the member was up and the cluster had a leader.
+	term   uint64
+	upAt   time.Time
+	cutOff bool // there has since been a round in which no member responded
 }
 
 // withLatest appends a time, and keeps as many as it takes to show a crash loop.
@@ -87,8 +92,20 @@ func (c *causeTracker) recordOutages(v *cluster.Verdict) {
 		if !up && !h.isDown {
 			h.outages = withLatest(h.outages, v.Start)
 		}
-		h.isDown = !up
+		h.isDown, h.cutOff = !up, h.cutOff || !v.Up
+		if up && v.Leader.Leader != 0 {
+			h.recordTerm(v.Members[i].ID, v)
+		}
 	}
+}
+
+// recordTerm drops the latest outages if the term has not changed, and the member either leads or was silent together
+// with all the others. A leader cannot restart without an election, so only our own connection was lost.
+func (h *restartHistory) recordTerm(id cluster.ID, v *cluster.Verdict) {
+	if v.Leader.Term == h.term && (v.Leader.Leader == id || h.cutOff) {
+		h.outages = slices.DeleteFunc(h.outages, h.upAt.Before)
+	}
+	h.term, h.upAt, h.cutOff = v.Leader.Term, v.Start, false
 }
 
 // restarts counts the restarts of the last hour, for the members that have had any.

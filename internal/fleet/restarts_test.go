@@ -67,3 +67,43 @@ func TestOnlyRestartOfLeaderExplainsElection(t *testing.T) {
 		}
 	}
 }
+
+func TestOutagesThatTheTermExplainsAreNoCrashLoop(t *testing.T) {
+	// Each word is a round, with a character for each member: L leads, f follows, ? responds without a confirmed
+	// leader, and - is down. A + raises the term. The rounds are repeated three times.
+	for rounds, want := range map[string]int{
+		"L - L":               0,
+		"L - ? L":             0,
+		"L - + L":             3,
+		"L - ? + L":           3,
+		"Lff -ff Lff":         0,
+		"fLf --- fLf":         0,
+		"fLf -Lf --- -Lf fLf": 0,
+		"fLf --- + fLf":       3,
+		"fLf -Lf fLf":         3,
+		"fLf --- fLf -Lf fLf": 3,
+	} {
+		var tracker causeTracker
+		now, term := time.Now(), uint64(2)
+		for round := range strings.FieldsSeq(strings.Repeat(rounds+" ", 3)) {
+			if round == "+" {
+				term++
+				continue
+			}
+
+			now = now.Add(10 * time.Second)
+			v := cluster.Verdict{Start: now, Up: strings.Trim(round, "-") != ""}
+			for i, state := range round {
+				v.Members = append(v.Members, cluster.Member{ID: cluster.ID(i + 1), Up: cluster.Known(state != '-')})
+				if state == 'L' {
+					v.Leader = cluster.Claim{Leader: cluster.ID(i + 1), Term: term}
+				}
+			}
+			tracker.recordOutages(&v)
+		}
+
+		if got := tracker.restarts(now)[1].Outages; got != want {
+			t.Errorf("%s: the first member has %d outages, want %d", rounds, got, want)
+		}
+	}
+}
