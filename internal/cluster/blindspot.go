@@ -120,7 +120,7 @@ var subjectTexts = map[Subject]blindSpotText{
 	},
 	SubjectLeases: {
 		"The leases have not been listed, so those from before the members' last start may not be counted.",
-		"If authentication is enabled, the user needs permission to read every key that has a lease.", "",
+		"If authentication is enabled, the user needs permission to read every key that has a lease. Restart etcd-monitor after granting it.", "",
 	},
 }
 

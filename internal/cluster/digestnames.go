@@ -38,6 +38,7 @@ const (
 	DigestActiveStreams         = "active_streams"
 	DigestActiveSnapshots       = "active_snapshots"
 	DigestSnapshotsToPeers      = "snapshots_to_peers"
+	DigestSnapshotsReceived     = "snapshots_received_total"
 	DigestGRPCRequests          = "grpc_requests_total"
 	DigestPuts                  = "puts_total"
 	DigestPutBytes              = "put_bytes_total"

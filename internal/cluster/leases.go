@@ -8,8 +8,16 @@ import (
 )
 
 // NetLeases returns the leases that a member has granted since it started, minus those that it has revoked, which
-// include the expired ones. The cluster has at least that many.
+// include the expired ones. The cluster has at least that many. It is unknown once the member has caught up through a
+// raft snapshot, which moves neither counter.
 func NetLeases(d Digest) Opt[float64] {
+	if d.Value(DigestSnapshotsReceived).Or(0) > 0 {
+		return Opt[float64]{}
+	}
+	return grantedMinusRevoked(d)
+}
+
+func grantedMinusRevoked(d Digest) Opt[float64] {
 	revoked, known := d.Value(DigestLeasesRevoked).Get()
 	if !known {
 		return Opt[float64]{}
@@ -28,14 +36,15 @@ type LeaseBalance struct {
 
 // leaseCounters is the last reading of one member.
 type leaseCounters struct {
-	at               time.Time
-	started, granted float64
-	offset           float64 // the balance minus its NetLeases, which stays the same until it restarts
+	at                          time.Time
+	started, granted, snapshots float64
+	offset                      float64 // the balance minus its grantedMinusRevoked, which stays the same until it restarts
 }
 
 // Follow updates the balance from the members' latest digests. It reports whether a member is new or has restarted,
-// in which case some changes may have been missed.
-func (b *LeaseBalance) Follow(digests map[ID]Digest) (restarted bool) {
+// in which case some changes may have been missed. Loading a raft snapshot counts as a restart. If no other member's
+// counters cover what the snapshot skipped, gap is true: the balance is then off by an unknown amount.
+func (b *LeaseBalance) Follow(digests map[ID]Digest) (restarted, gap bool) {
 	if b.members == nil {
 		b.members = map[ID]leaseCounters{}
 	}
@@ -43,17 +52,20 @@ func (b *LeaseBalance) Follow(digests map[ID]Digest) (restarted bool) {
 	var estimates []float64
 	newProcesses := map[ID]float64{}
 	for id, d := range digests {
-		net, known := NetLeases(d).Get()
+		net, known := grantedMinusRevoked(d).Get()
 		last, seen := b.members[id]
-		if !known || !d.At.After(last.at) {
+		if !known || d.At.Before(last.at) {
 			continue
 		}
 
 		now := leaseCounters{at: d.At, started: d.Value(DigestStartTime).Or(0), granted: d.Value(DigestLeasesGranted).Or(0), offset: last.offset}
-		if seen && math.Abs(now.started-last.started) <= StartTimeJitter && now.granted >= last.granted {
+		now.snapshots = d.Value(DigestSnapshotsReceived).Or(0)
+		sameProcess := seen && math.Abs(now.started-last.started) <= StartTimeJitter && now.granted >= last.granted
+		if sameProcess && now.snapshots == last.snapshots {
 			estimates = append(estimates, now.offset+net)
 		} else {
 			newProcesses[id] = net
+			gap = gap || now.snapshots > 0
 		}
 
 		b.members[id] = now
@@ -62,7 +74,7 @@ func (b *LeaseBalance) Follow(digests map[ID]Digest) (restarted bool) {
 		}
 	}
 
-	// The median outvotes a member that lags, or that has caught up through a snapshot.
+	// The median outvotes a member that lags.
 	if len(estimates) > 0 {
 		slices.Sort(estimates)
 		b.Change = estimates[len(estimates)/2]
@@ -73,7 +85,12 @@ func (b *LeaseBalance) Follow(digests map[ID]Digest) (restarted bool) {
 		m.offset = b.Change - net
 		b.members[id] = m
 	}
-	return len(newProcesses) > 0
+	return len(newProcesses) > 0, gap && len(estimates) == 0
+}
+
+// Clone returns an independent copy.
+func (b *LeaseBalance) Clone() LeaseBalance {
+	return LeaseBalance{Change: b.Change, At: b.At, members: maps.Clone(b.members)}
 }
 
 // Retain forgets the members that have been removed.

@@ -404,7 +404,7 @@ func (f *Fleet) Apply(s Settings) error {
 			errs = append(errs, fmt.Errorf("cluster %s: %w", c.Name, err))
 			continue
 		}
-		m.inheritMark(old[c.Name])
+		m.inherit(old[c.Name])
 		next, added = append(next, m), append(added, m)
 	}
 

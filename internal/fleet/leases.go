@@ -25,6 +25,7 @@ type leaseTracker struct {
 	balance   cluster.LeaseBalance
 	base      cluster.Opt[float64] // the number of leases at a balance of 0, according to the last listing
 	outdated  bool                 // no listing has begun since a member started, or it has failed
+	hasGap    bool                 // the balance has missed changes since the last listing began
 	isListing bool
 	listedAt  time.Time // when the last listing began
 }
@@ -35,12 +36,15 @@ func (t *leaseTracker) follow(digests map[cluster.ID]cluster.Digest, members map
 	defer t.mu.Unlock()
 
 	t.balance.Retain(members)
-	restarted := t.balance.Follow(digests)
+	restarted, gap := t.balance.Follow(digests)
 	t.outdated = t.outdated || restarted
+	if gap {
+		t.base, t.hasGap = cluster.Opt[float64]{}, true
+	}
 
 	list = t.outdated && canList && time.Since(t.listedAt) >= minLeaseListingGap
 	if list {
-		t.outdated, t.isListing, t.listedAt = false, true, time.Now()
+		t.outdated, t.hasGap, t.isListing, t.listedAt = false, false, true, time.Now()
 	}
 	return t.balance.Change, list
 }
@@ -53,6 +57,7 @@ func (t *leaseTracker) listed(balance float64, count int, failure *cluster.Failu
 
 	t.isListing = false
 	switch {
+	case t.hasGap: // The count may be from before the gap.
 	case failure == nil:
 		t.base = cluster.Known(float64(count) - balance)
 	case failure.Reason == cluster.ReasonDenied, failure.Reason == cluster.ReasonUnimplemented:
@@ -60,6 +65,14 @@ func (t *leaseTracker) listed(balance float64, count int, failure *cluster.Failu
 	default:
 		t.outdated = true
 	}
+}
+
+// inherit continues the count of the monitor that a reload replaces. t must not be in use yet.
+func (t *leaseTracker) inherit(old *leaseTracker) {
+	old.mu.Lock()
+	defer old.mu.Unlock()
+	t.balance, t.base, t.listedAt = old.balance.Clone(), old.base, old.listedAt
+	t.outdated = old.outdated || old.isListing || !old.base.OK
 }
 
 // since returns the number of leases, which is unknown unless a member's counters were read after the cutoff.

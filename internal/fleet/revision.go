@@ -34,7 +34,7 @@ type storedMark struct {
 	// loaded is true once the stored high-water mark has been read. Nothing is saved until then, to
 	// avoid overwriting it.
 	loaded atomic.Bool
-	// foreign is true if the stored mark may belong to another cluster. See inheritMark.
+	// foreign is true if the stored mark may belong to another cluster. See inherit.
 	foreign bool
 
 	mu      sync.Mutex // guards the fields below
@@ -108,13 +108,13 @@ func (m *monitor) retryLoadMark(ctx context.Context) {
 	}
 }
 
-// inheritMark copies the revision high-water mark from the old monitor, which may be nil. It is
+// inherit copies the revision high-water mark and the lease count from the old monitor, which may be nil. It is
 // needed when a reload replaces a monitor, for example after a password change.
 //
-// The mark is not copied if all endpoints have changed. A matching cluster ID would not prove that
+// They are not copied if all endpoints have changed. A matching cluster ID would not prove that
 // it is the same cluster, because all single-member clusters with etcd's default flags share one
 // ID.
-func (m *monitor) inheritMark(old *monitor) {
+func (m *monitor) inherit(old *monitor) {
 	if old == nil {
 		return
 	}
@@ -124,6 +124,7 @@ func (m *monitor) inheritMark(old *monitor) {
 	shared := func(e string) bool { return slices.Contains(before.Endpoints, e) }
 	if slices.Equal(before.Endpoints, current.Endpoints) || slices.ContainsFunc(current.Endpoints, shared) {
 		m.observer.Resume(old.observer.Mark())
+		m.leases.inherit(&old.leases)
 		return
 	}
 

@@ -102,6 +102,7 @@ var natives = func() map[string][]native {
 		"etcd_server_client_requests_total": {{name: cluster.DigestClientRequests, from: []string{"client_api_version"}, clientSupplied: true}},
 
 		"etcd_network_snapshot_send_inflights_total": {{name: cluster.DigestSnapshotsToPeers}},
+		"etcd_network_snapshot_receive_success":      {{name: cluster.DigestSnapshotsReceived}},
 
 		// A stream is active from its start until it is handled.
 		"grpc_server_started_total": {
