@@ -112,8 +112,8 @@ type aboutCertificate struct {
 // healthSeverity returns what the finding means for the cluster's health, which is Info if it means nothing.
 func (f Finding) healthSeverity() cluster.Severity {
 	isPast := f.hasEnded() || f.Source == Log
-	explainsSlowness := f.ID.Has(Cause) && f.Source != Host
-	if isPast || explainsSlowness || f.mayBeHarmless || f.ID.Has(Advisory) {
+	isConjecture := f.ID.Has(Cause) && (f.Source != Host || f.Severity == cluster.SeverityUnknown)
+	if isPast || isConjecture || f.mayBeHarmless || f.ID.Has(Advisory) {
 		return cluster.Info
 	}
 
