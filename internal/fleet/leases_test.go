@@ -105,8 +105,8 @@ func TestLeasesAreCountedAcrossRestartsAndListedAtMostHourly(t *testing.T) {
 // The first member misses 900 revocations, and catches up through a snapshot.
 func TestLeaseCountAfterSnapshotNeedsAnotherMember(t *testing.T) {
 	start := time.Now()
-	digest := func(second time.Duration, revoked, snapshots float64) cluster.Digest {
-		return cluster.Digest{At: start.Add(second * time.Second), Values: []cluster.DigestValue{
+	digest := func(second int, revoked, snapshots float64) cluster.Digest {
+		return cluster.Digest{At: start.Add(time.Duration(second) * time.Second), Values: []cluster.DigestValue{
 			{Name: cluster.DigestLeasesGranted, Value: 1000},
 			{Name: cluster.DigestLeasesRevoked, Value: revoked},
 			{Name: cluster.DigestSnapshotsReceived, Value: snapshots},

@@ -71,7 +71,8 @@ func (e *Evidence) withRemembered(own, fromExporter []Finding) []Finding {
 	for _, f := range fromExporter {
 		isKnown := slices.ContainsFunc(own, func(other Finding) bool { return other.ID == f.ID && other.Member == f.Member })
 		// Our own look at the backups or the leases is newer than the exporter's.
-		isRechecked := f.ID.Check().Subject == Backup && e.Backups.OK && !e.Backups.V.Denied || f.ID == LeaseExplosion && e.Leases.OK
+		backups, haveBackups := e.Backups.Get()
+		isRechecked := f.ID.Check().Subject == Backup && haveBackups && !backups.Denied || f.ID == LeaseExplosion && e.Leases.OK
 		if f.ID.Has(Remembered) && f.decidesHealth() && !isKnown && !isRechecked {
 			f.Figures = []string{"The exporter on this host reports this."}
 			all = append(all, f)

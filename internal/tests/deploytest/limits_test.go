@@ -73,7 +73,14 @@ func TestRenderedRulesStayWithinSizeLimits(t *testing.T) {
 			text, err := manifest.Render(name, options)
 			etcdtest.OK(t, err)
 			made := documents(t, text)
-			checkSizes(t, made)
+			if name == rules.Exporter && len(made) == 1 { // It needs no room to grow, because it is divided when it does.
+				applied, err := json.Marshal(made[0])
+				etcdtest.OK(t, err)
+				limits.Annotations.Check(t, identity(t, made[0]), string(applied))
+				checkLoadable(t, made, limits.OperatorRules)
+			} else {
+				checkSizes(t, made)
+			}
 
 			file, err := rules.Render(name, options)
 			etcdtest.OK(t, err)

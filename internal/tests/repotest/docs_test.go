@@ -67,6 +67,9 @@ func TestDocumentsMentionOnlyRealMetricsAndFlags(t *testing.T) {
 	metrics += read(t, "deploy/helm/etcd-monitor/templates/_scope.tpl") // It has a label that is named like a metric.
 	flags := source(t, "cmd/etcd-monitor") + source(t, "internal/change/ctl") + source(t, "internal/config")
 	for name, text := range documents(t) {
+		if name == "CHANGELOG.md" {
+			continue // An upgrade step must name the metric that was removed.
+		}
 		for _, found := range metric.FindAllString(text, -1) {
 			if found != "etcd_monitor_build_info" && !strings.Contains(metrics, `"`+suffix.ReplaceAllString(found, "")+`"`) {
 				t.Errorf("%s names the metric %s, which does not exist", name, found)
