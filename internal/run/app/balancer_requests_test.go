@@ -44,12 +44,15 @@ func TestWriteProbeThroughLoadBalancerRaisesNoAlarm(t *testing.T) {
 			})
 		}
 
-		// The world's exporter is pointed at members whose database is nearly full.
+		// The load balancer is pointed at members whose database is nearly full. The world's first exporter may have
+		// seen the earlier ones, so a second one is asked.
 		w := newWorld(t, worldLayout{addressing: byBalancer}, suite.Random(t))
 		w.misdirect(w.endpointOf(0), f.Endpoints()...)
+		exporter, stop := w.startExporter()
+		defer stop()
 		w.skip(3 * time.Minute)
 
-		reported := w.old.scrape("10")["etcd_monitor_cluster_blind_spot{subject=write_probe,member=,reason=no_space}"] == 1
+		reported := exporter.scrape("10")["etcd_monitor_cluster_blind_spot{subject=write_probe,member=,reason=no_space}"] == 1
 		if writes.Load() > 0 || !reported {
 			t.Errorf("%d writes to a full database; the suspension is reported: %t", writes.Load(), reported)
 		}
