@@ -55,7 +55,8 @@ func sampleOf(f *kingpin.FlagModel) string {
 
 // judged are the thresholds that the entries of the catalogue compare with.
 const judged = "max-latency-ms max-db-size-mb min-available-nodes min-disk-space-percent threshold.db-quota-ratio-* " +
-	"threshold.wal-fsync-* threshold.backend-commit-* threshold.certificate-* threshold.snapshot-max-age-seconds"
+	"threshold.wal-fsync-* threshold.backend-commit-* threshold.certificate-* threshold.snapshot-max-age-seconds " +
+	"threshold.watchers threshold.leases threshold.memory-bytes"
 
 // readDirectly has, by command, the flags that are no settings to compare, because the command's own
 // function reads their variable. A flag belongs here only if it does so on every path that
