@@ -45,6 +45,7 @@ var (
 var quorumFamilies = []*family{
 	clusterUp, hasQuorum, quorumUnknown, voters, votersUp, votersConfirmed, quorumSize,
 	failureTolerance, learners, unstartedMembers, membershipStale, clusterIDs, splitBrain, membersTruncated, clusterIdentity,
+	availabilitySeconds, availabilityLast,
 }
 
 func collectQuorum(s *sink, view *fleet.View) {
@@ -58,6 +59,7 @@ func collectQuorum(s *sink, view *fleet.View) {
 		s.add(quorumUnknown, 1, string(v.QuorumUnknown))
 	}
 	collectIdentity(s, view)
+	collectAvailability(s, view)
 
 	addOptionalNumber(s, voters, v.Voters)
 	addOptionalNumber(s, votersUp, v.VotersUp)

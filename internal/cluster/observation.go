@@ -203,6 +203,7 @@ type Read struct {
 	// LoginUnused is true if credentials are configured but the read was served without them.
 	LoginUnused bool
 	Took        time.Duration
+	Ended       time.Time // set only by rounds
 }
 
 // Confirmed reports whether the read proves a quorum.

@@ -3,6 +3,7 @@ package cluster
 import (
 	"cmp"
 	"slices"
+	"time"
 )
 
 // QuorumSize is the number of voters that must agree.
@@ -22,7 +23,8 @@ func QuorumSize(voters int) int { return voters/2 + 1 }
 // outage would change the quorum's state from lost to unknown. It also counts on a member's host if no voter
 // that responds has a leader, even if a firewall hides which of the others are down.
 func (v *Verdict) quorum(o Observation, main ID, r roster, list chosenList) (Opt[bool], Unknown) {
-	if anyReadConfirmed(o.Answers, main) {
+	if reads := confirmingReads(o.Answers, main); len(reads) > 0 {
+		v.confirmedAt = earliest(reads...)
 		return Known(true), ""
 	}
 
@@ -75,15 +77,21 @@ func (v *Verdict) quorum(o Observation, main ID, r roster, list chosenList) (Opt
 // QuorumIsInferred reports whether the quorum counts as lost although some voters could not be asked.
 func (v *Verdict) QuorumIsInferred() bool { return v.quorumInferred }
 
-// anyReadConfirmed reports whether an endpoint served a linearizable read, unless that endpoint is
+// Moment returns the time for which HasQuorum holds. A read that is sent during an outage may be served when the
+// quorum returns, seconds after the round began.
+func (v *Verdict) Moment() time.Time { return latest(v.Start, v.confirmedAt) }
+
+// confirmingReads returns the times at which endpoints served linearizable reads, except for endpoints that are
 // known to belong to another cluster.
-func anyReadConfirmed(answers []Answer, main ID) bool {
-	return slices.ContainsFunc(answers, func(a Answer) bool {
+func confirmingReads(answers []Answer, main ID) (times []time.Time) {
+	for _, a := range answers {
 		// A denied read returns no cluster ID, so fall back to the ID last seen at this endpoint.
 		id := cmp.Or(a.Identity().Cluster, a.Last.Cluster)
-		isOtherCluster := id != 0 && id != main
-		return a.Read.Confirmed() && !isOtherCluster
-	})
+		if isOtherCluster := id != 0 && id != main; a.Read.Confirmed() && !isOtherCluster {
+			times = append(times, a.Read.Ended)
+		}
+	}
+	return times
 }
 
 // noVoterReason says why the quorum is unknown when no voter returned its Status.

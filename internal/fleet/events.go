@@ -93,15 +93,15 @@ func (m *monitor) publish(events ...event) {
 // transition pairs a round with the previous state, so that the changes can be turned into events.
 type transition struct {
 	// before is the previous round's verdict. Its Start is zero if this is the first round.
-	before cluster.Verdict
-	// quorum is the last verdict in which the quorum state was known. It may predate the previous
-	// round.
-	quorum    cluster.Verdict
+	before    cluster.Verdict
 	lastState lastState        // from earlier rounds
 	after     cluster.Verdict  // this round
 	answers   []cluster.Answer // this round's raw responses
 	changes   []cluster.Change // counted by cluster.Track
 	endpoints int              // number of endpoints of the cluster
+
+	turns  []cluster.Turn // of the quorum, according to the timeline
+	period cluster.Period // the period of the timeline that this round has begun; zero if it has begun none
 }
 
 // outOfOrder reports whether this round started earlier than a round that has already been
@@ -124,10 +124,42 @@ func (t transition) events() []event {
 		events = slices.Concat(t.clusterEvents(), t.changeEvents(), t.stateEvents(), t.quorumEvents(), t.endpointEvents())
 	}
 	events = capEvents(events)
-	for i := range events {
-		events[i] = events[i].at(t.after.Start, t.after.Cluster)
+	for i, e := range events {
+		events[i] = e.at(t.timeOf(&e.Event), t.after.Cluster)
 	}
+	slices.SortStableFunc(events, func(a, b event) int { return a.Time.Compare(b.Time) })
 	return events
+}
+
+// timeOf dates an event. One that begins or ends an outage has the time that the list of outages gives.
+func (t transition) timeOf(e *store.Event) time.Time {
+	boundsOutage := slices.Contains([]store.EventType{store.ClusterUnreachable, store.ClusterReachable, store.AlarmRaised, store.AlarmCleared}, e.Type)
+	switch {
+	case !e.Time.IsZero():
+		return e.Time
+	case boundsOutage && !t.period.From.IsZero():
+		return t.period.From
+	case e.Severity != store.Info:
+		return t.after.Start
+	}
+	return t.timeOfGoodNews(e)
+}
+
+// timeOfGoodNews returns when the response arrived that shows a recovery. The round may have waited for it.
+func (t transition) timeOfGoodNews(e *store.Event) time.Time {
+	v := &t.after
+	if !slices.Contains([]store.EventType{store.ClusterReachable, store.MemberUp, store.EndpointAnswers}, e.Type) {
+		return v.Moment()
+	}
+
+	at := v.Start.Add(v.Took)
+	for i := range v.Members {
+		m := &v.Members[i]
+		if isProof := m.Read.Confirmed() && (e.Member == "" || e.Member == m.Label); isProof && m.Read.Ended.Before(at) {
+			at = m.Read.Ended
+		}
+	}
+	return at
 }
 
 // maxEventsPerType bounds the events of one type that a round can cause. A hostile
@@ -288,23 +320,31 @@ func (t transition) membershipEvents(c cluster.Change) []event {
 	return events
 }
 
+// quorumEvents returns an event for each turn of the quorum.
 func (t transition) quorumEvents() []event {
-	v := t.after
-	hasQuorum, known := v.HasQuorum.Get()
-	hadQuorum := t.quorum.HasQuorum.Or(true) // The first verdict produces an event only if the quorum is lost.
-	if !known || !v.Start.After(t.quorum.Start) || hasQuorum == hadQuorum {
-		return nil
+	var events []event
+	for _, turn := range t.turns {
+		kind, message := store.QuorumLost, "The quorum is lost"
+		if turn.HasQuorum {
+			kind, message = store.QuorumRestored, "The quorum is restored"
+		}
+
+		// A round counts the voters when it begins. That figure may be from before the quorum returned, or from
+		// the next outage.
+		v := t.after
+		up, upKnown := v.VotersUp.Get()
+		voters, votersKnown := v.Voters.Get()
+		switch {
+		case turn.HasQuorum && (!cluster.IsTrue(v.HasQuorum) || up < cluster.QuorumSize(voters)):
+			v.VotersUp = cluster.Opt[int]{}
+		case upKnown && votersKnown:
+			message += fmt.Sprintf(": %d of %s up", up, display.Count(voters, "voter"))
+		}
+
+		e := newEvent(kind, "", message, optAttr("voters", v.Voters), optAttr("voters_up", v.VotersUp))
+		events = append(events, e.at(turn.At, v.Cluster))
 	}
-	kind, message := store.QuorumLost, "The quorum is lost"
-	if hasQuorum {
-		kind, message = store.QuorumRestored, "The quorum is restored"
-	}
-	up, upKnown := v.VotersUp.Get()
-	voters, votersKnown := v.Voters.Get()
-	if upKnown && votersKnown {
-		message += fmt.Sprintf(": %d of %s up", up, display.Count(voters, "voter"))
-	}
-	return []event{newEvent(kind, "", message, optAttr("voters", v.Voters), optAttr("voters_up", v.VotersUp))}
+	return events
 }
 
 // optAttr returns a log attribute for o. If o is unknown, it returns the empty attribute, which

@@ -38,6 +38,10 @@ func noQuorum(v *cluster.Verdict)      { v.HasQuorum, v.VotersUp = cluster.Known
 func quorumUnknown(v *cluster.Verdict) { v.HasQuorum = cluster.Opt[bool]{} }
 func silent(v *cluster.Verdict)        { v.Up, v.HasQuorum = false, cluster.Opt[bool]{} }
 
+func turn(seconds int, hasQuorum bool) []cluster.Turn {
+	return []cluster.Turn{{At: round(seconds).Start, HasQuorum: hasQuorum}}
+}
+
 func splitByLeaders(v *cluster.Verdict) {
 	v.SplitBrain.Leaders, v.ClusterIDs = cluster.Known(true), []cluster.ID{1}
 }
@@ -105,65 +109,69 @@ func TestClusterStateChangesProduceEvents(t *testing.T) {
 			warning endpoint status request failed member=m2 endpoint=http://b reason=auth err=it says so: http://b did not return its status: auth`},
 		{"no member answers the first round", transition{after: round(0, silent), endpoints: 2}, `
 			critical cluster is not responding endpoints=2: No endpoint is responding`},
-		{"the first round finds no quorum", transition{after: round(0, noQuorum)}, `
+		{"the first round finds no quorum", transition{after: round(0, noQuorum), turns: turn(0, false)}, `
 			info connected members=2 voters=3 quorum=false leader=m1 version=3.6.16 revision=7: Connected: 2 members, leader m1, version 3.6.16, revision 7
 			critical quorum lost voters=3 voters_up=1: The quorum is lost: 1 of 3 voters up`},
 		{"nothing changed", transition{
-			before: round(0, failing("http://b", cluster.ReasonRefused)), quorum: round(0), lastState: seenBefore(round(0, isDown, isFull, isCutOff, splitByLeaders)),
+			before: round(0, failing("http://b", cluster.ReasonRefused)), lastState: seenBefore(round(0, isDown, isFull, isCutOff, splitByLeaders)),
 			after: round(1, failing("http://b", cluster.ReasonRefused), isDown, isFull, isCutOff, splitByLeaders),
 		}, ""},
-		{"all members stop answering", transition{before: round(0), quorum: round(0), after: round(1, silent)}, `
+		{"all members stop answering", transition{before: round(0), after: round(1, silent)}, `
 			critical cluster is not responding endpoints=0: No endpoint is responding`},
-		{"and returns", transition{before: round(1, silent), quorum: round(0), after: round(2)}, `
+		{"and returns", transition{before: round(1, silent), after: round(2)}, `
 			info cluster is responding again: The cluster is responding again`},
-		{"the quorum is lost", transition{before: round(0), quorum: round(0), after: round(1, noQuorum)}, `
+		{"the quorum is lost", transition{before: round(0), after: round(1, noQuorum), turns: turn(1, false)}, `
 			critical quorum lost voters=3 voters_up=1: The quorum is lost: 1 of 3 voters up`},
 		{"the quorum is restored after rounds that could not determine it", transition{
-			before: round(2, quorumUnknown), quorum: round(1, noQuorum), after: round(3),
+			before: round(2, quorumUnknown), after: round(3), turns: turn(3, true),
 		}, `
 			info quorum restored voters=3 voters_up=3: The quorum is restored: 3 of 3 voters up`},
+		{"the quorum is restored during a round that counted the voters before", transition{
+			before: round(1, noQuorum), after: round(2, func(v *cluster.Verdict) { v.VotersUp = cluster.Known(1) }), turns: turn(2, true),
+		}, `
+			info quorum restored voters=3: The quorum is restored`},
 		{"it turns out that there is a quorum", transition{before: round(0, quorumUnknown), after: round(1)}, ""},
 		{"a long round finds out, and a short one that began later has ended", transition{
-			before: round(2, quorumUnknown), quorum: round(0), after: round(1, noQuorum, failing("http://b", cluster.ReasonTimeout), isDown),
+			before: round(2, quorumUnknown), after: round(1, noQuorum, failing("http://b", cluster.ReasonTimeout), isDown), turns: turn(1, false),
 		}, `
 			critical quorum lost voters=3 voters_up=1: The quorum is lost: 1 of 3 voters up`},
-		{"a round that is too late to matter", transition{before: round(2), quorum: round(2), after: round(1, silent, noQuorum)}, ""},
-		{"split brain", transition{before: round(0), quorum: round(0), after: round(1, splitByLeaders)}, `
+		{"a round that is too late to matter", transition{before: round(2), after: round(1, silent, noQuorum)}, ""},
+		{"split brain", transition{before: round(0), after: round(1, splitByLeaders)}, `
 			critical split brain cluster_ids=1 leaders=true: Split brain: two or more leaders are confirmed at the same time`},
-		{"split brain is over", transition{before: round(0), quorum: round(0), lastState: seenBefore(round(0, splitByLeaders)), after: round(1, splitOver)}, `
+		{"split brain is over", transition{before: round(0), lastState: seenBefore(round(0, splitByLeaders)), after: round(1, splitOver)}, `
 			info split brain resolved: The split brain is resolved`},
-		{"split brain, and a round that cannot determine it", transition{before: round(0), quorum: round(0), lastState: seenBefore(round(0, splitByLeaders)), after: round(1)}, ""},
+		{"split brain, and a round that cannot determine it", transition{before: round(0), lastState: seenBefore(round(0, splitByLeaders)), after: round(1)}, ""},
 		{"a member that was in an unknown state is up again", transition{
-			before: round(1), quorum: round(0), lastState: seenBefore(round(0, isDown), round(1)), after: round(2, isUp),
+			before: round(1), lastState: seenBefore(round(0, isDown), round(1)), after: round(2, isUp),
 		}, `
 			info member is up again member=m2: m2 is up again`},
-		{"a member starts, is cut off and raises an alarm", transition{before: round(0), quorum: round(0), lastState: seenBefore(round(0)), after: round(2, isUp, isCutOff, isFull)}, `
+		{"a member starts, is cut off and raises an alarm", transition{before: round(0), lastState: seenBefore(round(0)), after: round(2, isUp, isCutOff, isFull)}, `
 			info member started member=m2: m2 has started
 			warning member appears to be cut off from its peers member=m2: m2 is responding, but appears to be cut off from the other members
 			critical alarm raised member=m2 alarm=NOSPACE: m2 raised the NOSPACE alarm`},
 		{"all of that is over, and it was upgraded", transition{
-			before: round(0), quorum: round(0), lastState: seenBefore(round(0, isOld, isCutOff, isFull)), after: round(2, isNew, isJoined, isEmpty),
+			before: round(0), lastState: seenBefore(round(0, isOld, isCutOff, isFull)), after: round(2, isNew, isJoined, isEmpty),
 		}, `
 			info member is no longer cut off member=m2: m2 is no longer cut off
 			info version changed member=m2 from=3.6.16 to=3.7.0: m2 is now running 3.7.0 (previously 3.6.16)
 			info alarm cleared member=m2 alarm=NOSPACE: The NOSPACE alarm on m2 was cleared`},
 		{"a member with an alarm is removed, and the alarm stays", transition{
-			before: round(0), quorum: round(0), lastState: seenBefore(round(0, isFull)), after: round(1, isRemovedFull),
+			before: round(0), lastState: seenBefore(round(0, isFull)), after: round(1, isRemovedFull),
 		}, ""},
 		{"an endpoint fails for another reason", transition{
-			before: round(0, failing("http://b", cluster.ReasonRefused)), quorum: round(0),
-			after: round(1, failing("http://b", cluster.ReasonTimeout)),
+			before: round(0, failing("http://b", cluster.ReasonRefused)),
+			after:  round(1, failing("http://b", cluster.ReasonTimeout)),
 		}, `
 			warning endpoint status request failed member=m2 endpoint=http://b reason=timeout err=it says so: http://b did not return its status: timeout`},
 		// An endpoint that failed and was then removed by a reload has not
 		// recovered.
 		{"one endpoint is responding again, one is no longer asked", transition{
 			before: round(0, failing("http://back", cluster.ReasonRefused), failing("http://gone", cluster.ReasonRefused), failing("http://dead", cluster.ReasonRefused)),
-			quorum: round(0), after: round(1, failing("http://dead", cluster.ReasonRefused)), answers: answering("http://back", "http://other"),
+			after:  round(1, failing("http://dead", cluster.ReasonRefused)), answers: answering("http://back", "http://other"),
 		}, `
 			info endpoint is returning its status again member=m2 endpoint=http://back: http://back is returning its status again`},
 		{"the leader changed, from one that was removed", transition{
-			before: round(0), quorum: round(0), lastState: lastState{members: map[cluster.ID]memberState{0xabc: {label: "m3"}}}, after: round(1),
+			before: round(0), lastState: lastState{members: map[cluster.ID]memberState{0xabc: {label: "m3"}}}, after: round(1),
 			changes: []cluster.Change{
 				{Kind: cluster.LeaderChanged, From: cluster.Claim{Leader: 0xabc, Term: 1}, To: cluster.Claim{Leader: 1, Term: 3}},
 				{Kind: cluster.LeaderChanged, From: cluster.Claim{Leader: 1, Term: 3}, To: cluster.Claim{Leader: 1, Term: 5}},
@@ -177,10 +185,10 @@ func TestClusterStateChangesProduceEvents(t *testing.T) {
 			info member added member=m2 learner=true: m2 was added as a learner
 			info member promoted member=m2: m2 was promoted to a voting member`},
 		{"restored from a snapshot", transition{
-			before: round(0), quorum: round(0), after: round(1), changes: []cluster.Change{{Kind: cluster.ClusterReplaced, Old: 0xabc, New: 0xdef}},
+			before: round(0), after: round(1), changes: []cluster.Change{{Kind: cluster.ClusterReplaced, Old: 0xabc, New: 0xdef}},
 		}, `
 			warning cluster ID changed from=abc to=def: A different cluster is responding at these endpoints, possibly after a snapshot restore: cluster ID def (previously abc)`},
-		{"a list of lies", transition{before: round(0), quorum: round(0), after: round(1), changes: []cluster.Change{
+		{"a list of lies", transition{before: round(0), after: round(1), changes: []cluster.Change{
 			{Kind: cluster.MembershipChanged, After: slices.Repeat([]cluster.ListedMember{{ID: 2}}, 200)},
 		}}, strings.Repeat(`
 			info member added member=m2 learner=false: m2 was added`, 9) + `
@@ -192,7 +200,9 @@ func TestClusterStateChangesProduceEvents(t *testing.T) {
 			for _, e := range tt.events() {
 				line := fmt.Sprint(e.Severity, " ", e.logMessage)
 				for _, a := range e.attrs {
-					line += " " + a.String()
+					if a.Key != "" {
+						line += " " + a.String()
+					}
 				}
 				got = append(got, line+": "+e.Message)
 				if e.Cluster != "prod" || !e.Time.Equal(tt.after.Start) {

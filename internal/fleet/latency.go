@@ -20,6 +20,7 @@ func (m *monitor) Probed(r observe.ProbeResult) {
 
 	switch label, known := m.labels.get(r.Member); {
 	case known:
+		m.availability.recordProbe(r)
 		m.recordRequest(r)
 		m.recordLatencies(label, r)
 	case r.Member == 0 && r.Op == observe.OpWrite: // It went through a load balancer.

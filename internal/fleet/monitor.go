@@ -2,6 +2,7 @@ package fleet
 
 import (
 	"context"
+	"crypto/rand"
 	"log/slog"
 	"maps"
 	"sync"
@@ -47,6 +48,8 @@ type monitor struct {
 	terms        termTracker
 	throttling   throttlingTracker
 	pauses       *background.Pauses // pauses of this process; shared by all monitors
+
+	availability availabilityTracker
 
 	keyCounts keyCountTracker
 	leases    leaseTracker
@@ -101,7 +104,7 @@ func (f *Fleet) newMonitor(cfg config.Cluster, history config.History) (*monitor
 		opts: o, baseCtx: f.baseCtx, historyLoadSlots: f.historyLoadSlots, size: &f.size, clusterNames: f.Names,
 		store:  store.New(store.Options{Points: history.Points, Changes: history.Changes}),
 		stalls: newStallTracker(), pauses: &f.pauses,
-		quorum: quorumCache{wake: make(chan struct{}, 1)},
+		quorum: quorumCache{wake: make(chan struct{}, 1)}, availability: availabilityTracker{id: rand.Text()[:8], wake: make(chan struct{}, 1)},
 	}
 
 	options := observe.Options{
@@ -203,7 +206,8 @@ func (m *monitor) record(r observe.Round) {
 	t := transition{after: v, answers: r.Answers, endpoints: len(m.config().Endpoints), lastState: m.lastState}
 	t.before, _ = m.store.Latest()
 	t.changes = m.store.Record(v)
-	t.quorum = m.quorum.record(v)
+	t.turns, t.period = m.recordAvailability(&v)
+	m.quorum.record(v)
 
 	m.relabel(v)
 	m.setMemberCount(len(m.labels.all()))
@@ -248,7 +252,7 @@ func (m *monitor) view(v cluster.Verdict) View {
 	view.FewSyncs, view.Stalls = m.readings.fewSyncs(cutoff), m.stalls.all()
 	view.anyGrowth, view.Defragmenting = sum.AnyGrowth, m.defragmenting(cutoff)
 	view.KeysLost = m.keyCounts.lost(now, now.Sub(cutoff))
-	view.Leases = m.leases.since(cutoff)
+	view.Leases, view.Availability = m.leases.since(cutoff), m.availability.totals()
 	if !v.Start.IsZero() {
 		view.SnapshotAge = now.Sub(v.Start)
 	}

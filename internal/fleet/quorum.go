@@ -31,11 +31,10 @@ type quorumCache struct {
 	lastShortRound time.Time // start of the last round that was too short
 }
 
-// record stores a finished round and returns the previous round that determined the quorum.
-func (q *quorumCache) record(v cluster.Verdict) (before cluster.Verdict) {
+// record stores a finished round.
+func (q *quorumCache) record(v cluster.Verdict) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	before = q.finished
 	q.update(v)
 	if v.HasQuorum.OK && v.Start.After(q.finished.Start) {
 		q.finished = v
@@ -44,7 +43,6 @@ func (q *quorumCache) record(v cluster.Verdict) (before cluster.Verdict) {
 		q.lastShortRound = v.Start
 		background.Wake(q.wake)
 	}
-	return before
 }
 
 // update caches v if it is the newest verdict with a known quorum state. The caller must hold mu.

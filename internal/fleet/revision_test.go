@@ -231,6 +231,7 @@ func TestRevisionMarkSurvivesAReload(t *testing.T) {
 // lateArchive has one mark, and fails until it is open.
 type lateArchive struct {
 	store.Keeper
+	store.Archive
 
 	mark store.Record
 	open atomic.Bool

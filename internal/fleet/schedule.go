@@ -81,6 +81,7 @@ func (m *monitor) run(ctx context.Context, sched Schedule) {
 		background.Repeat(ctx, &wg, sched.HashInterval, func() time.Duration { return m.checkHashes(ctx, sched.HashInterval) })
 	}
 	wg.Go(func() { m.monitorStalls(ctx, sched) })
+	wg.Go(func() { m.watchAvailability(ctx, probeOptions(sched, m.size)) })
 	wg.Go(func() { m.watchKeys(ctx, sched.KeyPrefixes) })
 
 	m.runSchedule(ctx, sched, startOffset)

@@ -18,7 +18,9 @@ type View struct {
 	Verdict cluster.Verdict
 	Health  check.Health
 	Track   cluster.Track
-	Mark    cluster.RevisionMark // the revision high-water mark, without expired findings
+	// Availability sums up the time from the first round to the last.
+	Availability cluster.Totals
+	Mark         cluster.RevisionMark // the revision high-water mark, without expired findings
 	// Growth holds the database growth rate of each member that has been observed for at least a
 	// minute.
 	Growth map[cluster.ID]cluster.Growth

@@ -2,6 +2,7 @@ package observe
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -12,6 +13,8 @@ import (
 // their requests. To avoid this coordinated omission, all probes that become due in the meantime
 // share the next request, and each is measured from its due time.
 type probeQueue struct {
+	down atomic.Bool // the last request found the member down
+
 	mu   sync.Mutex // guards the fields below
 	busy bool
 	due  []time.Time // the due times of the unsent probes

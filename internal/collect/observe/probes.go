@@ -35,6 +35,8 @@ type ProbeResult struct {
 	// Latencies has one value for each probe that shared the request. There are several if probes
 	// queued up behind a slow request.
 	Latencies []time.Duration
+	// Turned is true if the member has stopped serving this type of probe, or serves it again.
+	Turned bool
 }
 
 // ProbeOptions configures the latency probes.
@@ -59,8 +61,8 @@ type ProbeOptions struct {
 	ConfiguredOnly bool
 }
 
-// sampleInterval is the time between two samples of one kind from one member.
-func (opts ProbeOptions) sampleInterval() time.Duration {
+// SampleInterval is the time between two samples of one kind from one member.
+func (opts ProbeOptions) SampleInterval() time.Duration {
 	sampleInterval := opts.Interval / time.Duration(opts.Samples)
 	if opts.IntervalFactor != nil {
 		sampleInterval = time.Duration(float64(sampleInterval) * opts.IntervalFactor())
@@ -130,7 +132,7 @@ func (p *prober) next(ctx context.Context) time.Duration {
 
 // beginCycle starts a new cycle. It returns false if there is no endpoint to probe.
 func (p *prober) beginCycle() bool {
-	p.sampleInterval, p.pending, p.writeTarget = p.opts.sampleInterval(), p.observer.memberEndpoints(), nil
+	p.sampleInterval, p.pending, p.writeTarget = p.opts.SampleInterval(), p.observer.memberEndpoints(), nil
 	if len(p.pending) == 0 {
 		p.pending = p.observer.clusterEndpoints() // A write measures the cluster, so it may go to any member.
 	}
@@ -206,6 +208,8 @@ func (p *prober) drain(ctx context.Context, e *endpoint, q *probeQueue, op strin
 		for _, at := range due {
 			r.Latencies = append(r.Latencies, clientLatency(sent.Sub(at), r.Took, afterTimeout))
 		}
+		down := r.Failure != "" && r.Failure.Down()
+		r.Turned = q.down.Swap(down) != down
 		p.sink.Probed(r)
 		afterTimeout = r.Failure == cluster.ReasonTimeout
 	}

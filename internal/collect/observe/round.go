@@ -244,6 +244,7 @@ func (r *round) send(ctx context.Context, q *query) {
 		}
 	})
 	read := q.endpoint.ConfirmingRead(readCtx)
+	read.Ended = time.Now()
 	r.subtractProcessPause(&read.Failure)
 	r.mu.Lock()
 	q.answer.Read = read

@@ -158,6 +158,8 @@ type Archive interface {
 	Past(ctx context.Context, s Span) (Past, error)
 	// Records returns the newest records that the filter selects, newest first.
 	Records(ctx context.Context, f RecordFilter) ([]Record, error)
+	// Periods returns what each process saw of a cluster's availability, in any order, and at least for the span.
+	Periods(ctx context.Context, s Span) (periods []cluster.Period, partial bool, err error)
 }
 
 // Keeper accepts data to be persisted. It never blocks: if its queue is full, data are dropped and counted.

@@ -11,15 +11,16 @@ type Kind string
 
 // All kinds of records.
 const (
-	EventKind     Kind = "event"     // an Event
-	AlertKind     Kind = "alert"     // a change of an alert
-	ChangeKind    Kind = "change"    // a Change, for the audit log
-	BenchmarkKind Kind = "benchmark" // a finished run
-	BackupKind    Kind = "backup"    // a Backup
+	EventKind     Kind = "event"        // an Event
+	AlertKind     Kind = "alert"        // a change of an alert
+	ChangeKind    Kind = "change"       // a Change, for the audit log
+	BenchmarkKind Kind = "benchmark"    // a finished run
+	BackupKind    Kind = "backup"       // a Backup
+	PeriodKind    Kind = "availability" // a cluster.Period
 )
 
 // Kinds lists the kinds of records that make up the history.
-var Kinds = []Kind{EventKind, AlertKind, ChangeKind, BenchmarkKind, BackupKind}
+var Kinds = []Kind{EventKind, AlertKind, ChangeKind, BenchmarkKind, BackupKind, PeriodKind}
 
 // Record is an event, alert, change, benchmark or backup in the form in which it is stored.
 type Record struct {

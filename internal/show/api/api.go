@@ -172,6 +172,7 @@ func (a *api) routes() []route {
 		{pattern: "GET /api/v1/metrics/current", permission: permRead, handler: read(withView(a.serveCurrentMetrics)), perCluster: true},
 		{pattern: "GET /api/v1/metrics/latency", permission: permRead, handler: read(withView(a.latencies)), perCluster: true},
 		{pattern: "GET /api/v1/metrics/history", permission: permRead, handler: read(a.history), perCluster: true},
+		{pattern: "GET /api/v1/availability", permission: permRead, handler: read(a.availability), perCluster: true},
 		{pattern: "GET /api/v1/thresholds", permission: permRead, handler: read(withView(a.thresholds)), perCluster: true},
 		{pattern: "GET /api/v1/backups", permission: permRead, handler: read(a.backups), perCluster: true},
 		{pattern: "GET /api/v1/alerts", permission: permRead, handler: read(a.activeAlerts), perCluster: true},

@@ -35,6 +35,7 @@ type stub struct {
 	starts  bool // the fleet is not ready yet
 	metrics io.ReadCloser
 	err     error
+	periods []cluster.Period
 	points  []store.Point
 	changes []cluster.Change
 }
@@ -80,6 +81,11 @@ func (s *stub) Configs() []config.Cluster {
 func (s *stub) History(name string, _ time.Time) ([]store.Point, error) {
 	_, err := s.View(context.Background(), name)
 	return slices.Clone(s.points), err
+}
+
+func (s *stub) Periods(name string) ([]cluster.Period, error) {
+	_, err := s.View(context.Background(), name)
+	return slices.Clone(s.periods), err
 }
 
 func (s *stub) Changes(name string) ([]cluster.Change, error) {

@@ -201,6 +201,14 @@ func (s scopedArchive) Past(ctx context.Context, span store.Span) (store.Past, e
 	return s.all.Past(ctx, span)
 }
 
+// Periods implements store.Archive.
+func (s scopedArchive) Periods(ctx context.Context, span store.Span) ([]cluster.Period, bool, error) {
+	if !s.visible[span.Cluster] {
+		return nil, false, nil
+	}
+	return s.all.Periods(ctx, span)
+}
+
 // Records implements store.Archive.
 func (s scopedArchive) Records(ctx context.Context, f store.RecordFilter) ([]store.Record, error) {
 	f.Clusters = slices.DeleteFunc(slices.Sorted(maps.Keys(s.visible)), func(name string) bool { return !matchesFilter(f.Clusters, name) })

@@ -22,6 +22,10 @@ import (
 // archived has one hour of history of the cluster lab, and one event of each of two clusters.
 type archived struct{ err error }
 
+func (a archived) Periods(context.Context, store.Span) ([]cluster.Period, bool, error) {
+	return nil, false, a.err
+}
+
 func (a archived) Past(_ context.Context, s store.Span) (store.Past, error) {
 	if s.Step > 0 && s.To.Sub(s.From)/s.Step > maxPoints {
 		return store.Past{}, errors.New("exceeded maximum resolution of 11,000 points per timeseries") // as Prometheus says
@@ -144,6 +148,10 @@ func TestHistoryLimitSelectsNewestPoints(t *testing.T) {
 
 // stored is an archive of records, newest first.
 type stored []store.Record
+
+func (stored) Periods(context.Context, store.Span) ([]cluster.Period, bool, error) {
+	return nil, false, nil
+}
 
 func (stored) Past(context.Context, store.Span) (store.Past, error) { return store.Past{}, nil }
 

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
@@ -15,6 +16,10 @@ import (
 
 // recorded is an archive of backups.
 type recorded struct{ list []store.Backup }
+
+func (recorded) Periods(context.Context, store.Span) ([]cluster.Period, bool, error) {
+	return nil, false, nil
+}
 
 func (recorded) Past(context.Context, store.Span) (store.Past, error) { return store.Past{}, nil }
 

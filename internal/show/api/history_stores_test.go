@@ -233,9 +233,14 @@ func prometheusArchive(t *testing.T, points []store.Point, moved time.Time) stor
 			fmt.Fprintf(&text, line, sampledNames[m.ID], m.ID, p.At.Unix())
 		}
 	}
+	return prometheusWith(t, text.String())
+}
 
+// prometheusWith starts a Prometheus that has the samples, which are in the OpenMetrics format.
+func prometheusWith(t *testing.T, samples string) store.Archive {
+	t.Helper()
 	dir := t.TempDir()
-	etcdtest.OK(t, os.WriteFile(dir+"/samples", []byte(text.String()+"# EOF\n"), 0o600))
+	etcdtest.OK(t, os.WriteFile(dir+"/samples", []byte(samples+"# EOF\n"), 0o600))
 	etcdtest.OK(t, os.WriteFile(dir+"/prometheus.yml", nil, 0o600))
 	load := suite.Command(t, buildtest.Tool(t, "promtool"), "tsdb", "create-blocks-from", "openmetrics", "--max-block-duration=48h", dir+"/samples", dir+"/data")
 	if out, err := load.CombinedOutput(); err != nil {
@@ -250,7 +255,7 @@ func prometheusArchive(t *testing.T, points []store.Point, moved time.Time) stor
 	reader, err := prometheus.New(config.Prometheus{URL: "http://" + address}, nil, slog.New(slog.DiscardHandler))
 	etcdtest.OK(t, err)
 	etcdtest.Eventually(t, time.Minute, "Prometheus", func() bool {
-		_, err := reader.Past(t.Context(), store.Span{Cluster: "lab", From: moved, To: moved.Add(time.Hour), Step: time.Minute})
+		_, err := reader.Past(t.Context(), store.Span{Cluster: "lab", From: time.Now().Add(-time.Hour), To: time.Now(), Step: time.Minute})
 		return err == nil
 	})
 	return withoutRecords{Reader: reader}

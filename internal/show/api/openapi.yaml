@@ -408,6 +408,60 @@ paths:
               schema: {type: string}
         '304': {$ref: '#/components/responses/NotModified'}
         default: {$ref: '#/components/responses/Error'}
+  /api/v1/availability:
+    get:
+      operationId: getAvailability
+      summary: Availability and outages
+      tags: [metrics]
+      parameters:
+        - {$ref: '#/components/parameters/cluster'}
+        - name: from
+          in: query
+          description: RFC 3339 or Unix seconds; the default is `duration` before `to`.
+          schema: {type: string}
+        - name: to
+          in: query
+          description: RFC 3339 or Unix seconds; the default is now.
+          schema: {type: string}
+        - name: duration
+          in: query
+          description: For example 6h or 30d; the default is 1h.
+          schema: {type: string}
+      responses:
+        '200':
+          description: What this instance has seen, and for the time before its start, what the configured storage has.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Availability'}
+        '304': {$ref: '#/components/responses/NotModified'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/clusters/{cluster}/availability:
+    get:
+      operationId: getAvailabilityOfCluster
+      summary: Availability and outages
+      tags: [metrics]
+      parameters:
+        - {$ref: '#/components/parameters/clusterPath'}
+        - name: from
+          in: query
+          description: RFC 3339 or Unix seconds; the default is `duration` before `to`.
+          schema: {type: string}
+        - name: to
+          in: query
+          description: RFC 3339 or Unix seconds; the default is now.
+          schema: {type: string}
+        - name: duration
+          in: query
+          description: For example 6h or 30d; the default is 1h.
+          schema: {type: string}
+      responses:
+        '200':
+          description: What this instance has seen, and for the time before its start, what the configured storage has.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Availability'}
+        '304': {$ref: '#/components/responses/NotModified'}
+        default: {$ref: '#/components/responses/Error'}
   /api/v1/thresholds:
     get:
       operationId: getThresholds
@@ -1983,6 +2037,37 @@ components:
         series:
           type: array
           items: {$ref: '#/components/schemas/Series'}
+    Availability:
+      description: How available a cluster was. It is available while it confirms a quorum and no alarm blocks writes.
+      type: object
+      additionalProperties: false
+      required: [cluster, from, to, availability, available_seconds, unavailable_seconds, unobserved_seconds, partial, outages]
+      properties:
+        cluster: {type: string}
+        from: {type: string, format: date-time}
+        to: {type: string, format: date-time, description: No later than the last check of the cluster.}
+        availability: {type: number, nullable: true, description: 'The available share of the observed time, from 0 to 1; null if nothing was observed.'}
+        available_seconds: {type: number}
+        unavailable_seconds: {type: number}
+        unobserved_seconds: {type: number, description: Time that could not be judged or was not recorded.}
+        partial: {type: boolean, description: 'The storage returned only a part of this time, so the rest counts as unobserved.'}
+        outages:
+          type: array
+          description: Oldest first.
+          items: {$ref: '#/components/schemas/Outage'}
+    Outage:
+      description: A time in which the cluster was unavailable. It may reach beyond the requested times.
+      type: object
+      additionalProperties: false
+      required: [start, seconds, causes, ongoing]
+      properties:
+        start: {type: string, format: date-time}
+        seconds: {type: number}
+        causes:
+          type: array
+          description: In the order in which they appeared. `unreachable` means that no member responded to etcd-monitor.
+          items: {type: string, enum: [no_quorum, unreachable, nospace, corrupt]}
+        ongoing: {type: boolean}
     Threshold:
       description: A threshold of the bundled rules.
       type: object

@@ -190,6 +190,10 @@ func (f scopedFleet) History(name string, since time.Time) ([]store.Point, error
 	return ifVisible(f.visible, name, func() ([]store.Point, error) { return f.all.History(name, since) })
 }
 
+func (f scopedFleet) Periods(name string) ([]cluster.Period, error) {
+	return ifVisible(f.visible, name, func() ([]cluster.Period, error) { return f.all.Periods(name) })
+}
+
 func (f scopedFleet) Changes(name string) ([]cluster.Change, error) {
 	return ifVisible(f.visible, name, func() ([]cluster.Change, error) { return f.all.Changes(name) })
 }

@@ -176,7 +176,7 @@ func (h *History) Keep(records ...store.Record) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, r := range records {
-		if r.Kind == store.MarkKind {
+		if r.Kind == store.MarkKind || r.Kind == store.PeriodKind {
 			h.keepMark(r)
 			continue
 		}

@@ -18,23 +18,29 @@ const (
 	// markRetention is how long the mark of a cluster is kept after its last update, so that the marks of
 	// unmonitored clusters eventually expire.
 	markRetention = 365 * 24 * time.Hour
+	// maxWaitingPeriods limits the memory that an unstable cluster takes while the database is down.
+	maxWaitingPeriods = 10_000
 )
 
-// pendingMarks holds the revision marks that are waiting to be written. They are kept out of the record queue, where
-// they would evict events while the database is down.
+// pendingMarks holds the records that each round renews: revision marks, and periods of availability. They are kept
+// out of the record queue, where they would evict events while the database is down.
 type pendingMarks struct {
-	waiting  map[string]store.Record // the newest mark of each cluster, by record ID
+	waiting  map[string]store.Record // the newest version of each record, by its ID
 	lastWake time.Time               // when a mark last woke the writer
 }
 
-// keepMark replaces the waiting mark of a cluster. The caller holds mu.
+// keepMark replaces the waiting version of a record. The caller holds mu.
 func (h *History) keepMark(r store.Record) {
 	if h.marks.waiting == nil {
 		h.marks.waiting = map[string]store.Record{}
 	}
+	if _, replaces := h.marks.waiting[r.ID]; !replaces && r.Kind == store.PeriodKind && len(h.marks.waiting) >= maxWaitingPeriods {
+		h.countDropped(r.Kind)
+		return
+	}
 	h.marks.waiting[r.ID] = r
 
-	if time.Since(h.marks.lastWake) >= minMarkInterval {
+	if r.Kind == store.MarkKind && time.Since(h.marks.lastWake) >= minMarkInterval {
 		h.marks.lastWake = time.Now()
 		background.Wake(h.wake)
 	}
@@ -66,6 +72,13 @@ func (h *History) writeMarks(ctx context.Context) error {
 
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	maps.DeleteFunc(h.marks.waiting, func(id string, r store.Record) bool { return r.Time.Equal(waiting[id].Time) })
+	for id, r := range waiting {
+		if r.Kind == store.PeriodKind {
+			h.stats.Written[string(r.Kind)]++
+		}
+		if h.marks.waiting[id].Time.Equal(r.Time) {
+			delete(h.marks.waiting, id)
+		}
+	}
 	return nil
 }

@@ -160,6 +160,15 @@ func (h *History) Records(ctx context.Context, f store.RecordFilter) ([]store.Re
 	return records, err
 }
 
+// maxPeriods limits the memory of one call to Periods. Beyond it, the oldest periods are left out.
+const maxPeriods = 10_000
+
+// Periods implements store.Archive.
+func (h *History) Periods(ctx context.Context, s store.Span) (periods []cluster.Period, partial bool, err error) {
+	records, err := h.Records(ctx, store.RecordFilter{Kind: store.PeriodKind, Clusters: []string{s.Cluster}, Since: s.From, Limit: maxPeriods})
+	return store.DecodeRecords[cluster.Period](records), len(records) == maxPeriods, err
+}
+
 // recordsQuery returns the query for the records that f selects, and its arguments.
 func recordsQuery(f store.RecordFilter) (query string, args bindArgs) {
 	query = `SELECT id, at, cluster, subject, body FROM etcd_records WHERE kind = ` + args.add(string(f.Kind))

@@ -50,6 +50,7 @@ type clusterPage struct {
 	MayChange      bool // the user may approve remedies, and start and cancel benchmarks and operations
 	Events         []eventRow
 	EventsNote     string // why events may be missing; "" if none are
+	Availability   availabilityPart
 	Window         window // time range of the charts
 }
 

@@ -85,13 +85,13 @@ type chartData struct {
 	To      int64        `json:"to"`
 	Members []string     `json:"members"`
 	Times   []int64      `json:"times"`
-	Outage  []bool       `json:"outage"` // no quorum, or no member responds
-	Answer  []column     `json:"answer"` // round-trip time by member, in milliseconds
-	Fsync   []column     `json:"fsync"`  // fsync latency by member, in milliseconds
-	Lag     []column     `json:"lag"`    // replication lag by member, in Raft entries
-	Size    column       `json:"size"`   // size of the largest database, in bytes
-	InUse   column       `json:"inUse"`  // bytes in use in that database
-	Quota   *float64     `json:"quota"`  // in bytes
+	Outages [][2]float64 `json:"outages"` // start and end
+	Answer  []column     `json:"answer"`  // round-trip time by member, in milliseconds
+	Fsync   []column     `json:"fsync"`   // fsync latency by member, in milliseconds
+	Lag     []column     `json:"lag"`     // replication lag by member, in Raft entries
+	Size    column       `json:"size"`    // size of the largest database, in bytes
+	InUse   column       `json:"inUse"`   // bytes in use in that database
+	Quota   *float64     `json:"quota"`   // in bytes
 	Events  []chartEvent `json:"events"`
 	Partial bool         `json:"partial"` // true if the archive returned incomplete data
 }
@@ -119,7 +119,7 @@ func chartDataOf(view *fleet.View, points []store.Point, events []store.Event, f
 		}
 	}
 
-	h := chartData{From: from.Unix(), To: to.Unix(), Members: []string{}, Events: []chartEvent{}, Times: []int64{}, Outage: []bool{}}
+	h := chartData{From: from.Unix(), To: to.Unix(), Members: []string{}, Events: []chartEvent{}, Times: []int64{}, Outages: [][2]float64{}}
 	points = markGaps(downsample(points, maxChartPoints))
 	columnOf := assignColumns(view, points, &h)
 	byMember := func() []column {
@@ -134,7 +134,13 @@ func chartDataOf(view *fleet.View, points []store.Point, events []store.Event, f
 
 	for i, p := range points {
 		h.Times = append(h.Times, p.At.Unix())
-		h.Outage = append(h.Outage, isOutage(&p))
+		if isOutage(&p) {
+			end := to
+			if i+1 < len(points) {
+				end = points[i+1].At
+			}
+			h.Outages = append(h.Outages, [2]float64{unixSeconds(p.At), unixSeconds(end)})
+		}
 		for _, m := range p.Members {
 			col := columnOf[m.ID]
 			h.Answer[col][i], h.Fsync[col][i] = rounded(m.Values[store.RTT], 1000), rounded(m.Values[store.Fsync], 1000)
@@ -153,11 +159,22 @@ func chartDataOf(view *fleet.View, points []store.Point, events []store.Event, f
 
 	for _, e := range events {
 		if !e.Time.Before(from) && !e.Time.After(to) {
-			h.Events = append(h.Events, chartEvent{float64(e.Time.UnixMilli()) / 1000, e.Severity, e.Message})
+			h.Events = append(h.Events, chartEvent{unixSeconds(e.Time), e.Severity, e.Message})
 		}
 	}
 	return h
 }
+
+// addOutages replaces the outages that the points suggest with the exact ones. Points remain the only record of
+// history that has no periods, such as that of 1.8.0.
+func (h *chartData) addOutages(a store.Availability) {
+	h.Outages = slices.DeleteFunc(h.Outages, func(o [2]float64) bool { return !a.Since.IsZero() && o[1] > unixSeconds(a.Since) })
+	for _, o := range a.Outages {
+		h.Outages = append(h.Outages, [2]float64{unixSeconds(o.From), unixSeconds(o.To)})
+	}
+}
+
+func unixSeconds(t time.Time) float64 { return float64(t.UnixMilli()) / 1000 }
 
 // assignColumns adds the names of all members to h, and returns the column of each.
 func assignColumns(view *fleet.View, points []store.Point, h *chartData) map[cluster.ID]int {

@@ -51,7 +51,9 @@ func (c *counted) asked() int {
 	return c.rounds
 }
 
-func (c *counted) Latest() []fleet.View                             { return []fleet.View{*viewOf(1)} }
+func (c *counted) Latest() []fleet.View                     { return []fleet.View{*viewOf(1)} }
+func (c *counted) Periods(string) ([]cluster.Period, error) { return nil, nil }
+
 func (c *counted) History(string, time.Time) ([]store.Point, error) { return nil, nil }
 
 func (c *counted) View(ctx context.Context, _ string) (fleet.View, error) {

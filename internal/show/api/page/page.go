@@ -47,6 +47,7 @@ type Fleet interface {
 	PartialView(name string) (fleet.View, bool)
 	AwaitDisconnect(ctx context.Context, name string)
 	History(name string, since time.Time) ([]store.Point, error)
+	Periods(name string) ([]cluster.Period, error)
 }
 
 // Events provides events. *store.Events implements it.
@@ -264,6 +265,7 @@ func (p *pages) clusterModel(r *http.Request, view *fleet.View, span window, sto
 	model.Window = span
 	listed := p.eventsWithin(name, span, stored)
 	model.Events, model.EventsNote = eventRows(listed, now), eventsNote(len(listed), stored.failed)
+	model.Availability = availabilityPartOf(p.availability(name, span.movedTo(now), stored), stored.periodsPartial, now)
 	model.Alerts = p.alerts.forCluster(name, now)
 	model.MayChange = p.MayChange(r, name)
 	model.Benchmarks = benchmarkRows(p.Benchmarks(name), now)
@@ -298,7 +300,8 @@ func (p *pages) history(w http.ResponseWriter, r *http.Request) error {
 
 	view, _ := p.live.lastRoundView(name) // empty if the cluster has just been removed
 	charts := chartDataOf(&view, points, events, span.From, span.To)
-	charts.Partial = partial || stored.failed
+	charts.addOutages(p.availability(name, span, stored))
+	charts.Partial = partial || stored.failed || stored.periodsPartial
 	columns, err := json.Marshal(charts)
 	if err != nil {
 		return err

@@ -205,7 +205,7 @@ func TestHistoryHasOneColumnPerMember(t *testing.T) {
 		point(-20, store.MemberPoint{ID: 2, Values: store.Values{store.RTT: cluster.Known[int64](2000), store.Size: cluster.Known[int64](8192)}}),
 	}
 	h := chartDataOf(view, points, []store.Event{{Time: now.Add(-time.Hour)}, {Time: now.Add(-25 * time.Second), Message: "x"}}, now.Add(-time.Minute), now)
-	if !slices.Equal(h.Members, []string{"9", "a", "b"}) || len(h.Times) != 2 || !slices.Equal(h.Outage, []bool{false, true}) || len(h.Events) != 1 {
+	if !slices.Equal(h.Members, []string{"9", "a", "b"}) || len(h.Times) != 2 || !slices.Equal(h.Outages, [][2]float64{{unixSeconds(now) - 20, unixSeconds(now)}}) || len(h.Events) != 1 {
 		t.Errorf("%+v", h)
 	}
 	if *h.Answer[1][0] != 1 || h.Answer[1][1] != nil || *h.Answer[2][1] != 2 || *h.Size[0] != 4096 || *h.Size[1] != 8192 {

@@ -37,7 +37,7 @@ func TestChartsKeepSingleBadPoints(t *testing.T) {
 
 		h := chartOf(points)
 		hasPeak := slices.ContainsFunc(h.Answer[0], func(ms *float64) bool { return *ms == 900 })
-		if !hasPeak || !slices.Contains(h.Outage, true) || len(h.Times) > maxChartPoints {
+		if !hasPeak || len(h.Outages) == 0 || len(h.Times) > maxChartPoints {
 			t.Errorf("point %d is lost, or %d points are too many", i, len(h.Times))
 		}
 	}
@@ -50,7 +50,7 @@ func TestRollingRestartWithinOneStepIsNoOutage(t *testing.T) {
 	points[1].Members[1].Values[store.Up] = cluster.Known[int64](0)
 
 	rows := store.Merge(append(points[0].Rows(), points[1].Rows()...), points[0].At, time.Hour)
-	if h := chartOf(store.PointsOf(rows)); h.Outage[0] {
+	if h := chartOf(store.PointsOf(rows)); len(h.Outages) > 0 {
 		t.Error("the chart shows an outage")
 	}
 }
@@ -61,7 +61,7 @@ func TestChartsDoNotBridgeUnobservedTime(t *testing.T) {
 	points[2].Values[store.Confirmed] = cluster.Known[int64](0)
 
 	h := chartOf(points)
-	if lasts := h.Times[3] - h.Times[2]; lasts != 10 || h.Outage[3] || h.Answer[0][3] != nil {
+	if lasts := h.Times[3] - h.Times[2]; lasts != 10 || h.Outages[0][1] != float64(h.Times[3]) || h.Answer[0][3] != nil {
 		t.Errorf("the last point before the gap lasts %d s", lasts)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
@@ -19,9 +20,13 @@ const (
 type storedEvents struct {
 	list   []store.Event
 	failed bool // the archive could not be read
+
+	periods        []cluster.Period // the availability before what is in memory
+	periodsPartial bool
 }
 
-// readEvents reads a cluster's newest events within the window, or of any time if the window is not fixed.
+// readEvents reads a cluster's newest events within the window, or of any time if the window is not fixed. It also
+// reads the window's availability.
 func (p *pages) readEvents(ctx context.Context, name string, span window, limit int) *storedEvents {
 	if p.Archive == nil {
 		return &storedEvents{}
@@ -35,7 +40,15 @@ func (p *pages) readEvents(ctx context.Context, name string, span window, limit 
 	if err != nil {
 		p.Logger.DebugContext(ctx, "cannot read events from the storage", "cluster", name, "err", err)
 	}
-	return &storedEvents{list: store.DecodeRecords[store.Event](records), failed: err != nil}
+	stored := &storedEvents{list: store.DecodeRecords[store.Event](records), failed: err != nil}
+
+	recent, _ := p.Fleet.Periods(name) // none if the cluster has just been removed
+	stored.periods, stored.periodsPartial, err = store.EarlierPeriods(ctx, p.Archive, store.Span{Cluster: name, From: span.From, To: span.To}, recent)
+	if err != nil {
+		p.Logger.DebugContext(ctx, "cannot read the availability from the storage", "cluster", name, "err", err)
+		stored.periodsPartial = true
+	}
+	return stored
 }
 
 // readEventsPromptly is readEvents for an answer that must not wait long for a failing storage.

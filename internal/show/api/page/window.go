@@ -62,6 +62,14 @@ func windowOf(query url.Values, now time.Time, long bool) (window, error) {
 	return w, nil
 }
 
+// movedTo returns the window as it is at a later time.
+func (w window) movedTo(now time.Time) window {
+	if !w.Fixed {
+		w.From, w.To = now.Add(w.From.Sub(w.To)), now
+	}
+	return w
+}
+
 // Text describes a fixed window.
 func (w window) Text() string {
 	const short = "2 Jan 15:04"

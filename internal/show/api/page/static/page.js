@@ -166,11 +166,7 @@
       u.ctx.save()
       u.ctx.fillStyle = bad
       u.ctx.globalAlpha = .14
-      h.outage.forEach((down, i) => {
-        if (!down) return
-        const from = x(h.times[i]), to = x(h.times[i + 1] ?? h.to)
-        u.ctx.fillRect(from, top, Math.max(to - from, 2), height)
-      })
+      for (const [from, to] of h.outages) u.ctx.fillRect(x(from), top, Math.max(x(to) - x(from), 2), height)
       for (const e of h.events) {
         u.ctx.globalAlpha = e.severity === 'info' ? .35 : .8
         u.ctx.fillStyle = e.severity === 'critical' ? bad : e.severity === 'warning' ? warn : ink

@@ -1,0 +1,71 @@
+package cluster
+
+import (
+	"slices"
+	"time"
+)
+
+// Availability says whether clients can use a cluster, and if not, why. The values are stored, and are label values.
+type Availability string
+
+// A cluster is available while it confirms a quorum and no alarm blocks writes.
+const (
+	Available    Availability = "available"
+	CorruptAlarm Availability = "corrupt"
+	NoSpaceAlarm Availability = "nospace"
+	NoQuorum     Availability = "no_quorum"
+	Unreachable  Availability = "unreachable" // from here; other clients may still reach it
+	Unobserved   Availability = "unobserved"  // counts as neither available nor unavailable
+)
+
+// Availabilities lists every Availability. If two observers disagree, the one that comes first here saw more.
+var Availabilities = [...]Availability{Available, CorruptAlarm, NoSpaceAlarm, NoQuorum, Unreachable, Unobserved}
+
+// Unavailable reports whether a is an outage.
+func (a Availability) Unavailable() bool { return a != Available && a != Unobserved }
+
+// LacksQuorum reports whether a is an outage that the next served read ends.
+func (a Availability) LacksQuorum() bool { return a == NoQuorum || a == Unreachable }
+
+// Period is a span of time with one Availability.
+type Period struct {
+	From   time.Time    `json:"from"`
+	To     time.Time    `json:"to"`
+	Status Availability `json:"status"`
+}
+
+// Availability returns what the round shows.
+func (v *Verdict) Availability() Availability {
+	reportsLeader := func(has bool) bool {
+		return slices.ContainsFunc(v.Members, func(m Member) bool { return m.HasLeader == Known(has) })
+	}
+	leaderless := reportsLeader(false) && !reportsLeader(true)
+
+	switch {
+	case IsTrue(v.HasQuorum):
+		return v.availabilityWithQuorum()
+	case IsFalse(v.HasQuorum), v.QuorumUnknown == UnknownAuth && leaderless:
+		return NoQuorum
+	case v.QuorumUnknown == UnknownNoAnswer && !v.Up:
+		return Unreachable
+	}
+	return Unobserved
+}
+
+// availabilityWithQuorum needs the alarms. They are part of Status, which some releases show only to root.
+func (v *Verdict) availabilityWithQuorum() Availability {
+	if !slices.ContainsFunc(v.Members, func(m Member) bool { return m.Alarms != nil }) {
+		return Unobserved
+	}
+
+	status := Available
+	for alarm := range v.ActiveAlarms {
+		switch alarm.Type {
+		case Corrupt:
+			return CorruptAlarm
+		case NoSpace:
+			status = NoSpaceAlarm
+		}
+	}
+	return status
+}

@@ -1,0 +1,122 @@
+package cluster
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+)
+
+var timelineStart = time.Unix(1000, 0)
+
+func atSecond(s float64) time.Time { return timelineStart.Add(time.Duration(s * float64(time.Second))) }
+
+// roundsByName has a verdict for each thing that a round can show.
+var roundsByName = map[string]Verdict{
+	"fine":     {Up: true, HasQuorum: Known(true), Members: []Member{{Alarms: map[string]bool{NoSpace: false}}}},
+	"full":     {Up: true, HasQuorum: Known(true), Members: []Member{{Alarms: map[string]bool{NoSpace: true}}}},
+	"corrupt":  {Up: true, HasQuorum: Known(true), Members: []Member{{Alarms: map[string]bool{NoSpace: true}}}, StrayAlarms: []Alarm{{Type: Corrupt}}},
+	"nostatus": {Up: true, HasQuorum: Known(true), Members: []Member{{}}},
+	"lost":     {Up: true, HasQuorum: Known(false)},
+	"dead":     {QuorumUnknown: UnknownNoAnswer},
+	"tls":      {QuorumUnknown: UnknownTLS},
+	"short":    {QuorumUnknown: UnknownDeadlineTooShort, Took: time.Second},
+	"refused":  {Up: true, QuorumUnknown: UnknownAuth, Members: []Member{{HasLeader: Known(true)}, {HasLeader: Known(false)}}},
+	"headless": {Up: true, QuorumUnknown: UnknownAuth, Members: []Member{{}, {HasLeader: Known(false)}}},
+}
+
+// replayTimeline plays steps such as "10:lost", and describes the result. "read" is a probe that confirms the quorum,
+// and "pause" makes the time before the next round unwatched.
+func replayTimeline(t *testing.T, steps string) string {
+	t.Helper()
+	var timeline Timeline
+	var words []string
+	watching := true
+	for step := range strings.FieldsSeq(steps) {
+		var second float64
+		var name string
+		if _, err := fmt.Sscanf(step, "%g:%s", &second, &name); err != nil {
+			t.Fatal(step, err)
+		}
+
+		switch v := roundsByName[name]; name {
+		case "read":
+			timeline.Confirm(atSecond(second))
+		case "pause":
+			watching = false
+		default:
+			v.Start = atSecond(second)
+			_, turns := timeline.Record(&v, watching)
+			watching = true
+			for _, turn := range turns {
+				words = append(words, fmt.Sprintf("quorum=%t@%g", turn.HasQuorum, turn.At.Sub(timelineStart).Seconds()))
+			}
+		}
+	}
+
+	for _, p := range timeline.Periods() {
+		words = append(words, fmt.Sprintf("%s:%g", p.Status, p.To.Sub(timelineStart).Seconds()))
+	}
+	return strings.Join(words, " ")
+}
+
+func TestTimelineDividesTimeIntoPeriods(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ name, steps, want string }{
+		{"reads date an outage", "0:fine 6:read 8:lost 21:read 22:read 25:fine", "quorum=false@7 quorum=true@21 available:7 no_quorum:21 available:25"},
+		{"without reads", "0:fine 30:lost 40:fine", "quorum=false@25 quorum=true@40 available:25 no_quorum:40 available:40"},
+		{"a read contradicts a round", "0:fine 9:read 8:lost 10:fine", "available:10"},
+		{"a round is too late", "0:fine 10:fine 8:lost", "available:10"},
+		{
+			"the quorum returns between two rounds", "0:fine 1:lost 4:read 7:read 10:lost",
+			"quorum=false@1 quorum=true@4 quorum=false@8 available:1 no_quorum:4 available:8 no_quorum:10",
+		},
+		{"all are down, then one starts", "0:fine 1:dead 9:lost 12:fine", "quorum=false@9 quorum=true@12 available:1 unreachable:9 no_quorum:12 available:12"},
+		{"alarms", "0:fine 10:full 12:corrupt 14:fine", "available:5 nospace:12 corrupt:14 available:14"},
+		{"an alarm outlasts an outage", "0:full 1:dead 5:read 6:full", "nospace:1 unreachable:5 nospace:6"},
+		{"alarms cannot be read", "0:nostatus 10:lost 15:read 16:nostatus 21:nostatus", "quorum=false@10 quorum=true@15 unobserved:10 no_quorum:15 unobserved:21"},
+		{"a short scrape", "0:fine 5:short 10:fine", "available:10"},
+		{"our certificate is rejected", "0:fine 2:tls 12:tls 20:fine 30:fine", "available:2 unobserved:20 available:30"},
+		{"members return during a round", "0:dead 8:nostatus 9:fine", "unreachable:8 available:9"},
+		{"our login is refused", "0:refused 10:headless 20:refused 30:refused", "quorum=false@10 unobserved:10 no_quorum:20 unobserved:30"},
+		{"a pause", "0:fine 10:fine 0:pause 90:fine 100:fine", "available:10 unobserved:90 available:100"},
+		{"a pause in an outage", "0:lost 10:lost 0:pause 90:lost", "quorum=false@0 no_quorum:10 unobserved:90 no_quorum:90"},
+	} {
+		if got := replayTimeline(t, c.steps); got != c.want {
+			t.Errorf("%s:\n got %s\nwant %s", c.name, got, c.want)
+		}
+	}
+}
+
+// Prometheus takes a counter that falls for a restart, and the reader of its history relies on the sum.
+func TestTotalsOnlyGrowAndAddUpToTheTime(t *testing.T) {
+	t.Parallel()
+	random := rand.New(rand.NewPCG(1, 2))
+	names := strings.Fields("fine full corrupt nostatus lost dead tls short refused headless")
+	first := roundsByName["fine"]
+	first.Start = timelineStart
+	var timeline Timeline
+	timeline.Record(&first, true)
+
+	for i := range 20_000 {
+		before := timeline.Totals()
+		timeline.Confirm(atSecond(float64(i) - 9*random.Float64()))
+		v := roundsByName[names[random.IntN(len(names))]]
+		v.Start = atSecond(float64(i) - 5*random.Float64())
+		timeline.Record(&v, random.IntN(20) > 0)
+
+		var sum time.Duration
+		for status, total := range timeline.Totals() {
+			if sum += total.Length; total.Length < before[status].Length {
+				t.Fatalf("step %d: %s fell", i, Availabilities[status])
+			}
+		}
+		if want := timeline.Current().To.Sub(timelineStart); sum != want {
+			t.Fatalf("step %d: the totals are %v, want %v", i, sum, want)
+		}
+	}
+	if n := len(timeline.Periods()); n != maxPeriods {
+		t.Errorf("%d periods are kept", n)
+	}
+}

@@ -1,0 +1,161 @@
+package fleet
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+)
+
+const (
+	// probeSlack is how late a probe's confirmation may be before a round looks for the reason.
+	probeSlack = 500 * time.Millisecond
+	// lookDuration is how long such a round runs before its responses are judged. It is just enough to prove a lost
+	// quorum, so that a short outage is proved before it ends.
+	lookDuration = cluster.MinReadWait + 500*time.Millisecond
+	// minLookInterval limits the rounds that a flapping member causes.
+	minLookInterval = time.Second
+	// outagePause is the time between such rounds during an outage.
+	outagePause = time.Second
+)
+
+// availabilityTracker keeps a cluster's timeline.
+type availabilityTracker struct {
+	id   string        // tells its stored periods from those of other processes
+	wake chan struct{} // signalled when a round should look at the cluster now
+
+	mu        sync.Mutex // guards the fields below
+	timeline  cluster.Timeline
+	lastProbe time.Time // when a probe last confirmed the quorum
+}
+
+// recordProbe takes note of a member's probe.
+func (a *availabilityTracker) recordProbe(r observe.ProbeResult) {
+	if r.Op == observe.OpReadLinearizable && r.Failure == "" {
+		a.mu.Lock()
+		a.timeline.Confirm(r.Ended)
+		a.lastProbe = r.Ended
+		a.mu.Unlock()
+	}
+	if r.Turned {
+		background.Wake(a.wake)
+	}
+}
+
+func (a *availabilityTracker) totals() cluster.Totals {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.timeline.Totals()
+}
+
+func (a *availabilityTracker) state() (current cluster.Period, lastProbe time.Time) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.timeline.Current(), a.lastProbe
+}
+
+// recordAvailability adds a round to the timeline, and stores the result. It returns the turns of the quorum, and the
+// period that the round has begun, if any. The caller must hold recordMu.
+func (m *monitor) recordAvailability(v *cluster.Verdict) (turns []cluster.Turn, begun cluster.Period) {
+	a := &m.availability
+	before, _ := a.state()
+	wasWatching := m.wasWatching(before.To, v.Start)
+
+	a.mu.Lock()
+	changed, turns := a.timeline.Record(v, wasWatching)
+	a.mu.Unlock()
+
+	for _, p := range changed {
+		if p.Status != before.Status {
+			begun = p
+		}
+		if m.opts.Keeper == nil || !p.To.After(p.From) {
+			continue
+		}
+		if r, err := store.PeriodRecord(fmt.Sprint(a.id, "-", p.From.UnixNano()), m.name, p); err == nil { // cannot fail
+			m.opts.Keeper.Keep(r)
+		}
+	}
+	return turns, begun
+}
+
+// wasWatching reports whether an outage between two rounds would have been noticed. That is not so if this process
+// was paused, or if its rounds were stuck.
+func (m *monitor) wasWatching(from, to time.Time) bool {
+	_, schedule := m.settings()
+	longestGap := min(schedule.HealthInterval, 2*schedule.MetricsInterval) + 2*roundTimeout
+	gap := to.Round(0).Sub(from) // by the wall clock, because the other one stops while a machine is suspended
+	return gap <= longestGap && m.pauses.Overlapping(from, to) < lookDuration
+}
+
+// watchAvailability adds rounds to the scheduled ones until ctx ends, so that outages and events are dated to the
+// second. It adds none while all is well: only if the probes' results change or fail to come, and during an outage.
+func (m *monitor) watchAvailability(ctx context.Context, probes observe.ProbeOptions) {
+	var silentSince time.Time // the last confirmation before the silence that has already caused a round
+	for {
+		current, lastProbe := m.availability.state()
+		wait := probes.SampleInterval() + probeSlack
+		switch {
+		case current.Status.Unavailable():
+			wait = outagePause
+		case lastProbe != silentSince:
+			wait -= time.Since(lastProbe)
+		}
+
+		select {
+		case <-ctx.Done():
+			return
+		case <-m.availability.wake:
+		case <-time.After(wait):
+			_, newest := m.availability.state()
+			if isSilent := newest == lastProbe && newest != silentSince; !isSilent && !current.Status.Unavailable() {
+				continue
+			}
+			silentSince = newest
+		}
+
+		next := time.Now().Add(minLookInterval)
+		m.look(ctx)
+		background.Sleep(ctx, time.Until(next))
+	}
+}
+
+// look starts a round. If it proves a new outage within lookDuration, the timeline gets the responses so far. The
+// round goes on, so that slow members have their usual time for everything else.
+func (m *monitor) look(ctx context.Context) {
+	lookCtx, cancel := context.WithTimeout(ctx, roundTimeout)
+	defer cancel()
+	if current, _ := m.availability.state(); !current.Status.LacksQuorum() {
+		defer time.AfterFunc(lookDuration, cancel).Stop()
+	}
+
+	v := m.observe(lookCtx)
+	if ctx.Err() != nil || lookCtx.Err() == nil || v.Availability() != cluster.NoQuorum {
+		return
+	}
+
+	m.recordMu.Lock()
+	defer m.recordMu.Unlock()
+	turns, _ := m.recordAvailability(&v)
+	m.publish(transition{after: v, turns: turns}.quorumEvents()...)
+}
+
+// Periods returns what this process has seen of a cluster's availability, oldest first. They end with the last round,
+// unless the next is overdue. The only error is ErrUnknownCluster.
+func (f *Fleet) Periods(name string) ([]cluster.Period, error) {
+	return withMonitor(f, name, func(m *monitor) []cluster.Period {
+		m.availability.mu.Lock()
+		periods, end := m.availability.timeline.Periods(), m.availability.timeline.Current().To
+		m.availability.mu.Unlock()
+
+		if now := time.Now(); len(periods) > 0 && !m.wasWatching(end, now) {
+			periods = append(periods, cluster.Period{From: end, To: now, Status: cluster.Unobserved})
+		}
+		return periods
+	})
+}

@@ -1,0 +1,130 @@
+package prometheus
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/prometheus/common/model"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+)
+
+const (
+	secondsMetric = "etcd_monitor_cluster_availability_seconds_total"
+	lastMetric    = "etcd_monitor_cluster_availability_last_timestamp_seconds"
+
+	// periodSteps keeps the responses for a few exporters below maxResponseSize.
+	periodSteps   = 2000
+	minPeriodStep = 5 * time.Second
+)
+
+// Periods implements store.Archive. Between two steps, an exporter's counter gives the length of an outage, and its
+// gauge gives the end. Both are exact, however long the step is. Two outages in one step become one, of their total
+// length.
+func (r *Reader) Periods(ctx context.Context, s store.Span) (periods []cluster.Period, partial bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	defer cancel()
+
+	// The first scrape is only a baseline, and the last one must come after the span.
+	step := max((s.To.Sub(s.From) / periodSteps).Round(time.Second), minPeriodStep)
+	s.From, s.To = s.From.Add(-step-oneScrapeWindow), s.To.Add(oneScrapeWindow)
+	s = s.InWholeSteps(step)
+
+	server, scrapes := &compatClient{reader: r}, scrapesByExporter{}
+	for _, name := range []string{secondsMetric, lastMetric} {
+		query := fmt.Sprintf("last_over_time(%s%s[%s]) > 0", name, r.naming.Selector(s.Cluster), model.Duration(step))
+		matrix, err := server.query(ctx, query, s, step)
+		if err != nil {
+			return nil, false, err
+		}
+		scrapes.add(name, matrix)
+	}
+
+	for _, byTime := range scrapes {
+		var before cluster.Totals
+		for _, at := range slices.Sorted(maps.Keys(byTime)) {
+			periods = append(periods, periodsBetween(before, *byTime[at], s.From)...)
+			before = *byTime[at]
+		}
+	}
+	return periods, server.partialReason != "", nil
+}
+
+// scrapesByExporter holds the totals that each exporter reported at each step.
+type scrapesByExporter map[model.Fingerprint]map[model.Time]*cluster.Totals
+
+func (all scrapesByExporter) add(name string, matrix model.Matrix) {
+	for _, series := range matrix {
+		i := slices.Index(cluster.Availabilities[:], cluster.Availability(series.Metric["status"]))
+		if i < 0 {
+			continue
+		}
+
+		delete(series.Metric, "status")
+		delete(series.Metric, model.MetricNameLabel)
+		exporter := series.Metric.Fingerprint()
+		if all[exporter] == nil {
+			all[exporter] = map[model.Time]*cluster.Totals{}
+		}
+
+		for _, v := range series.Values {
+			if all[exporter][v.Timestamp] == nil {
+				all[exporter][v.Timestamp] = &cluster.Totals{}
+			}
+			total, value := &all[exporter][v.Timestamp][i], time.Duration(float64(v.Value)*float64(time.Second))
+			if name == secondsMetric {
+				total.Length = value
+			} else {
+				total.Last = time.Unix(0, 0).Add(value)
+			}
+		}
+	}
+}
+
+// extent returns when an exporter's totals begin and end. Each second between these times is in one of them.
+func extent(totals cluster.Totals) (start, end time.Time) {
+	var length time.Duration
+	for _, t := range totals {
+		length += t.Length
+		if t.Last.After(end) {
+			end = t.Last
+		}
+	}
+	return end.Add(-length), end
+}
+
+// periodsBetween returns what an exporter saw between two scrapes. If it has restarted, that is all that the second
+// one shows, unless it reaches back before the oldest time that was read.
+func periodsBetween(before, after cluster.Totals, oldest time.Time) []cluster.Period {
+	_, from := extent(before)
+	start, to := extent(after)
+	if restarted := start.After(from.Add(-time.Millisecond)); restarted {
+		if start.Before(oldest) {
+			return nil
+		}
+		before, from = cluster.Totals{}, start
+	}
+
+	// Lay out what has grown from the newest to the oldest. The time that is left was available.
+	var grown []cluster.Period
+	for i, status := range cluster.Availabilities {
+		if length := after[i].Length - before[i].Length; length > 0 && status != cluster.Available {
+			grown = append(grown, cluster.Period{From: after[i].Last.Add(-length), To: after[i].Last, Status: status})
+		}
+	}
+	slices.SortFunc(grown, func(a, b cluster.Period) int { return b.To.Compare(a.To) })
+
+	var periods []cluster.Period
+	for _, p := range grown {
+		if p.To.After(to) {
+			p.From, p.To = to.Add(p.From.Sub(p.To)), to
+		}
+		periods = append(periods, p, cluster.Period{From: p.To, To: to, Status: cluster.Available})
+		to = p.From
+	}
+	return append(periods, cluster.Period{From: from, To: to, Status: cluster.Available})
+}
