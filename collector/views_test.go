@@ -153,6 +153,7 @@ func (v view) withHistory() view {
 	before := v.Verdict
 	before.Leader = cluster.Claim{Leader: m2.ID, Term: 3}
 	before.Start = roundStart.Add(-time.Minute)
+	v.Availability = cluster.Totals{{Length: time.Hour, Last: v.Verdict.Start}}
 	v.Track, _ = cluster.Track{}.Next(before)
 	v.Track, _ = v.Track.Next(v.Verdict)
 	v.Track.Seen.List = []cluster.ListedMember{{PeerURLs: []string{"http://m1:2380"}}}

@@ -13,13 +13,14 @@ const (
 	Available    Availability = "available"
 	CorruptAlarm Availability = "corrupt"
 	NoSpaceAlarm Availability = "nospace"
+	Election     Availability = "election" // reads waited for a new leader, but too briefly to prove a lost quorum
 	NoQuorum     Availability = "no_quorum"
 	Unreachable  Availability = "unreachable" // from here; other clients may still reach it
 	Unobserved   Availability = "unobserved"  // counts as neither available nor unavailable
 )
 
 // Availabilities lists every Availability. If two observers disagree, the one that comes first here saw more.
-var Availabilities = [...]Availability{Available, CorruptAlarm, NoSpaceAlarm, NoQuorum, Unreachable, Unobserved}
+var Availabilities = [...]Availability{Available, CorruptAlarm, NoSpaceAlarm, Election, NoQuorum, Unreachable, Unobserved}
 
 // Unavailable reports whether a is an outage.
 func (a Availability) Unavailable() bool { return a != Available && a != Unobserved }

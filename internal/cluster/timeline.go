@@ -7,11 +7,13 @@ import (
 )
 
 const (
-	// An outage is dated overdueAfter the last confirmation, when the next one was missing. That is no later than the
-	// round that proved it, and at most maxBackdating earlier, because confirmations may be rare.
-	overdueAfter, maxBackdating = time.Second, 5 * time.Second
+	// An outage is dated overdueAfter the last confirmation, which is when the next of three members is probed. That
+	// is no later than the round that proved it, and at most maxBackdating earlier, because probes may be rare or off.
+	overdueAfter, maxBackdating = 350 * time.Millisecond, 5 * time.Second
 	// maxTransition is how long rounds may fail to judge before that time counts as unobserved.
 	maxTransition = 5 * time.Second
+	// minElection is the shortest wait that counts as an election. A leader that hands over causes none.
+	minElection = 500 * time.Millisecond
 	// maxPeriods limits the memory of a Timeline. Its totals include the periods that it has dropped.
 	maxPeriods = 1000
 )
@@ -30,6 +32,9 @@ type Timeline struct {
 
 	// lastConfirmed is the newest proof of a quorum. firstConfirmed is the oldest one since the last round, or zero.
 	firstConfirmed, lastConfirmed time.Time
+
+	term        uint64 // of the last round that knew it
+	longestWait Period // the longest time since the last round in which a read waited, and none was served
 }
 
 // Totals has a Total for each of Availabilities, in the same order.
@@ -62,7 +67,10 @@ func (t *Timeline) Current() Period {
 }
 
 // Confirm records that a linearizable read was served at the given time.
-func (t *Timeline) Confirm(at time.Time) {
+func (t *Timeline) Confirm(sent, at time.Time) {
+	if from := latest(sent, t.lastConfirmed); at.Sub(from) > t.longestWait.To.Sub(t.longestWait.From) {
+		t.longestWait = Period{From: from, To: at}
+	}
 	if at.After(t.Current().To) && (t.firstConfirmed.IsZero() || at.Before(t.firstConfirmed)) {
 		t.firstConfirmed = at
 	}
@@ -82,7 +90,7 @@ func (t *Timeline) Record(v *Verdict, wasWatching bool) (changed []Period, turns
 		return nil, nil
 	}
 	if confirmed {
-		t.Confirm(at)
+		t.Confirm(v.Start, at)
 	}
 
 	if status == Unobserved && t.mayBeTransition(at) {
@@ -102,6 +110,11 @@ func (t *Timeline) Record(v *Verdict, wasWatching bool) (changed []Period, turns
 		t.extend(before.Status, t.firstConfirmed)
 		turns = t.turn(true)
 		t.extend(cmp.Or(t.withQuorum, Unobserved), t.firstConfirmed)
+	case before.Status == Available && t.waitedForElection(v):
+		end := earliest(t.longestWait.To, at)
+		t.extend(Available, t.longestWait.From)
+		t.extend(Election, end)
+		t.extend(Available, end)
 	}
 
 	t.extend(t.Current().Status, t.endOfCurrent(v))
@@ -109,10 +122,20 @@ func (t *Timeline) Record(v *Verdict, wasWatching bool) (changed []Period, turns
 		turns = append(turns, t.turn(confirmed)...)
 	}
 	t.extend(status, at)
-	t.firstConfirmed, t.unknownSince = time.Time{}, time.Time{}
+
+	t.firstConfirmed, t.unknownSince, t.term = time.Time{}, time.Time{}, v.Term.Or(t.term)
+	if t.longestWait.From.Before(at) {
+		t.longestWait = Period{}
+	}
 
 	first := slices.IndexFunc(t.periods, func(p Period) bool { return !p.From.Before(before.From) })
 	return slices.Clone(t.periods[first:]), turns
+}
+
+// waitedForElection reports whether reads have waited since the last round, and this one shows a new term.
+func (t *Timeline) waitedForElection(v *Verdict) bool {
+	from := latest(t.longestWait.From, t.Current().To)
+	return t.term > 0 && v.Term.Or(0) > t.term && earliest(t.longestWait.To, v.Moment()).Sub(from) >= minElection
 }
 
 // mayBeTransition takes note of a round that could not judge, and reports whether to wait for the next. A round

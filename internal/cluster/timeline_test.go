@@ -14,7 +14,8 @@ func atSecond(s float64) time.Time { return timelineStart.Add(time.Duration(s * 
 
 // roundsByName has a verdict for each thing that a round can show.
 var roundsByName = map[string]Verdict{
-	"fine":     {Up: true, HasQuorum: Known(true), Members: []Member{{Alarms: map[string]bool{NoSpace: false}}}},
+	"elected":  {Up: true, Term: Known[uint64](3), HasQuorum: Known(true), Members: []Member{{Alarms: map[string]bool{NoSpace: false}}}},
+	"fine":     {Up: true, Term: Known[uint64](2), HasQuorum: Known(true), Members: []Member{{Alarms: map[string]bool{NoSpace: false}}}},
 	"full":     {Up: true, HasQuorum: Known(true), Members: []Member{{Alarms: map[string]bool{NoSpace: true}}}},
 	"corrupt":  {Up: true, HasQuorum: Known(true), Members: []Member{{Alarms: map[string]bool{NoSpace: true}}}, StrayAlarms: []Alarm{{Type: Corrupt}}},
 	"nostatus": {Up: true, HasQuorum: Known(true), Members: []Member{{}}},
@@ -27,7 +28,7 @@ var roundsByName = map[string]Verdict{
 }
 
 // replayTimeline plays steps such as "10:lost", and describes the result. "read" is a probe that confirms the quorum,
-// and "pause" makes the time before the next round unwatched.
+// "slow" is one that has waited for two seconds, and "pause" makes the time before the next round unwatched.
 func replayTimeline(t *testing.T, steps string) string {
 	t.Helper()
 	var timeline Timeline
@@ -42,7 +43,9 @@ func replayTimeline(t *testing.T, steps string) string {
 
 		switch v := roundsByName[name]; name {
 		case "read":
-			timeline.Confirm(atSecond(second))
+			timeline.Confirm(atSecond(second), atSecond(second))
+		case "slow":
+			timeline.Confirm(atSecond(second-2), atSecond(second))
 		case "pause":
 			watching = false
 		default:
@@ -64,17 +67,20 @@ func replayTimeline(t *testing.T, steps string) string {
 func TestTimelineDividesTimeIntoPeriods(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ name, steps, want string }{
-		{"reads date an outage", "0:fine 6:read 8:lost 21:read 22:read 25:fine", "quorum=false@7 quorum=true@21 available:7 no_quorum:21 available:25"},
+		{"reads date an outage", "0:fine 6:read 8:lost 21:read 22:read 25:fine", "quorum=false@6.35 quorum=true@21 available:6.35 no_quorum:21 available:25"},
 		{"without reads", "0:fine 30:lost 40:fine", "quorum=false@25 quorum=true@40 available:25 no_quorum:40 available:40"},
 		{"a read contradicts a round", "0:fine 9:read 8:lost 10:fine", "available:10"},
 		{"a round is too late", "0:fine 10:fine 8:lost", "available:10"},
 		{
 			"the quorum returns between two rounds", "0:fine 1:lost 4:read 7:read 10:lost",
-			"quorum=false@1 quorum=true@4 quorum=false@8 available:1 no_quorum:4 available:8 no_quorum:10",
+			"quorum=false@0.35 quorum=true@4 quorum=false@7.35 available:0.35 no_quorum:4 available:7.35 no_quorum:10",
 		},
-		{"all are down, then one starts", "0:fine 1:dead 9:lost 12:fine", "quorum=false@9 quorum=true@12 available:1 unreachable:9 no_quorum:12 available:12"},
+		{"all are down, then one starts", "0:fine 1:dead 9:lost 12:fine", "quorum=false@9 quorum=true@12 available:0.35 unreachable:9 no_quorum:12 available:12"},
+		{"an election", "0:fine 3:read 6:slow 10:elected", "available:4 election:6 available:10"},
+		{"a slow read in the same term", "0:fine 6:slow 10:fine 20:elected", "available:20"},
+		{"one member is slow while the leader hands over", "0:fine 5.8:read 6:slow 10:elected", "available:10"},
 		{"alarms", "0:fine 10:full 12:corrupt 14:fine", "available:5 nospace:12 corrupt:14 available:14"},
-		{"an alarm outlasts an outage", "0:full 1:dead 5:read 6:full", "nospace:1 unreachable:5 nospace:6"},
+		{"an alarm outlasts an outage", "0:full 1:dead 5:read 6:full", "nospace:0.35 unreachable:5 nospace:6"},
 		{"alarms cannot be read", "0:nostatus 10:lost 15:read 16:nostatus 21:nostatus", "quorum=false@10 quorum=true@15 unobserved:10 no_quorum:15 unobserved:21"},
 		{"a short scrape", "0:fine 5:short 10:fine", "available:10"},
 		{"our certificate is rejected", "0:fine 2:tls 12:tls 20:fine 30:fine", "available:2 unobserved:20 available:30"},
@@ -93,7 +99,7 @@ func TestTimelineDividesTimeIntoPeriods(t *testing.T) {
 func TestTotalsOnlyGrowAndAddUpToTheTime(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(1, 2))
-	names := strings.Fields("fine full corrupt nostatus lost dead tls short refused headless")
+	names := strings.Fields("fine elected full corrupt nostatus lost dead tls short refused headless")
 	first := roundsByName["fine"]
 	first.Start = timelineStart
 	var timeline Timeline
@@ -101,7 +107,8 @@ func TestTotalsOnlyGrowAndAddUpToTheTime(t *testing.T) {
 
 	for i := range 20_000 {
 		before := timeline.Totals()
-		timeline.Confirm(atSecond(float64(i) - 9*random.Float64()))
+		served := float64(i) - 9*random.Float64()
+		timeline.Confirm(atSecond(served-3*random.Float64()), atSecond(served))
 		v := roundsByName[names[random.IntN(len(names))]]
 		v.Start = atSecond(float64(i) - 5*random.Float64())
 		timeline.Record(&v, random.IntN(20) > 0)

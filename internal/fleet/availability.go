@@ -38,7 +38,7 @@ type availabilityTracker struct {
 func (a *availabilityTracker) recordProbe(r observe.ProbeResult) {
 	if r.Op == observe.OpReadLinearizable && r.Failure == "" {
 		a.mu.Lock()
-		a.timeline.Confirm(r.Ended)
+		a.timeline.Confirm(r.Ended.Add(-r.Took), r.Ended)
 		a.lastProbe = r.Ended
 		a.mu.Unlock()
 	}

@@ -137,8 +137,12 @@ func (s *scheduleRig) checkOutage(a *accident, truth cluster.Period) {
 	events, _ := s.events.List(store.EventFilter{Since: truth.From.Add(-8 * time.Second)})
 	if a.cause == "" {
 		alarming := slices.ContainsFunc(events, func(e store.Event) bool { return e.Severity == store.Critical })
-		if len(outages) > 0 || alarming {
-			s.t.Errorf("%s is no outage: got %v and %v", a.name, outages, events)
+		exceedsElection := func(o store.Outage) bool {
+			isElected := func(e store.Event) bool { return e.Type == store.LeaderChanged && e.Time.Equal(o.To) }
+			return o.To.Sub(o.From) > 2*time.Second || !slices.Equal(o.Causes, []cluster.Availability{cluster.Election}) || !slices.ContainsFunc(events, isElected)
+		}
+		if slices.ContainsFunc(outages, exceedsElection) || alarming {
+			s.t.Errorf("%s costs at most an election: got %v and %v", a.name, outages, events)
 		}
 		return
 	}

@@ -137,7 +137,9 @@ func (t transition) timeOf(e *store.Event) time.Time {
 	switch {
 	case !e.Time.IsZero():
 		return e.Time
-	case boundsOutage && !t.period.From.IsZero():
+	case t.period.Status == cluster.Election && e.Type == store.LeaderChanged:
+		return t.period.To
+	case boundsOutage && t.period.Status != "" && t.period.Status != cluster.Election:
 		return t.period.From
 	case e.Severity != store.Info:
 		return t.after.Start

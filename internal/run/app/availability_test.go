@@ -2,18 +2,24 @@ package app
 
 import (
 	"context"
-	"encoding/json"
+	"io"
 	"math"
-	"net/http"
+	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/simulated"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
@@ -55,9 +61,10 @@ func (w *writingClient) write(ctx context.Context, client *clientv3.Client) {
 func (w *writingClient) gaps() (gaps []listedOutage) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for i := 1; i < len(w.written); i++ {
-		if length := w.written[i].Sub(w.written[i-1]); length > time.Second {
-			gaps = append(gaps, listedOutage{Start: w.written[i-1], Seconds: length.Seconds()})
+	times := append(slices.Clone(w.written), time.Now())
+	for i := 1; i < len(times); i++ {
+		if length := times[i].Sub(times[i-1]); length > time.Second {
+			gaps = append(gaps, listedOutage{Start: times[i-1], Seconds: length.Seconds()})
 		}
 	}
 	return gaps
@@ -75,18 +82,12 @@ type listedAvailability struct {
 	Outages    []listedOutage `json:"outages"`
 }
 
-func (s *scraped) availabilitySince(from time.Time) (a listedAvailability) {
+func (s *scraped) availabilitySince(from time.Time) listedAvailability {
 	s.t.Helper()
-	req, err := http.NewRequestWithContext(s.t.Context(), http.MethodGet, s.url+"/api/v1/availability?from="+from.UTC().Format(time.RFC3339), http.NoBody)
-	etcdtest.OK(s.t, err)
-	resp, err := send(s.t, req)
-	etcdtest.OK(s.t, err)
-	defer resp.Body.Close()
-	etcdtest.OK(s.t, json.NewDecoder(resp.Body).Decode(&a))
-	return a
+	return answerTo[listedAvailability](s.t, s, "/api/v1/availability?from="+from.UTC().Format(time.RFC3339))
 }
 
-// breakInEveryWay takes the cluster through faults, of which three leave it available.
+// breakInEveryWay takes the cluster through faults, of which three cost only an election.
 func breakInEveryWay(t *testing.T, e *etcdtest.Cluster) {
 	t.Helper()
 	ctx := t.Context()
@@ -99,7 +100,7 @@ func breakInEveryWay(t *testing.T, e *etcdtest.Cluster) {
 		background.Sleep(ctx, length)
 		end()
 		leader()
-		background.Sleep(ctx, 35*time.Second)
+		background.Sleep(ctx, 2*time.Minute)
 	}
 	kill := func(length time.Duration, members ...*etcdtest.Member) {
 		for _, m := range members {
@@ -127,15 +128,14 @@ func breakInEveryWay(t *testing.T, e *etcdtest.Cluster) {
 
 	kill(35*time.Second, e.Members()...)
 
-	etcdtest.OK(t, e.RaiseNoSpace(ctx))
+	etcdtest.OK(t, e.RaiseAlarm(ctx, pb.AlarmType_NOSPACE, e.Member(0).ID()))
 	lasting(40*time.Second, func() { etcdtest.OK(t, e.DisarmNoSpace(ctx)) })
-	background.Sleep(ctx, time.Minute)
 }
 
-// TestAvailabilityIsWhatAClientSaw makes the measurement in docs/availability.md. It takes ten minutes.
+// TestAvailabilityIsWhatAClientSaw makes the measurement in docs/availability.md.
 func TestAvailabilityIsWhatAClientSaw(t *testing.T) {
-	suite.Alone(t)
-	e := etcdtest.New(t, etcdtest.Options{Proxied: true, QuotaBytes: 16 << 20})
+	suite.Soak(t, "takes twenty minutes")
+	e := etcdtest.New(t, etcdtest.Options{Proxied: true})
 	s, client := startWithDefaults(t, e.Endpoints()), startWritingClient(t, e)
 	background.Sleep(t.Context(), 15*time.Second)
 
@@ -167,7 +167,8 @@ func TestAvailabilityIsWhatAClientSaw(t *testing.T) {
 			t.Errorf("that is more than %.0f s off", tolerance)
 		}
 	}
-	if matched != len(got.Outages) || matched < 5 {
+	isLong := func(o listedOutage) bool { return o.Seconds > 5 }
+	if long := lists.Count(got.Outages, isLong); long != 5 || matched < long {
 		t.Errorf("the client saw %d of these outages: %v", matched, got.Outages)
 	}
 
@@ -177,5 +178,74 @@ func TestAvailabilityIsWhatAClientSaw(t *testing.T) {
 	t.Logf("over %.0f s: client %.2f %%, API %.2f %%, counter %.2f %%, unobserved %.1f s", length, 100*want, 100*got.Ratio, 100*counted, got.Unobserved)
 	if math.Abs(got.Ratio-want) > 0.01 || math.Abs(counted-want) > 0.01 {
 		t.Error("that is more than one percentage point off")
+	}
+}
+
+// The page's list, its red area, the API and the counter show the same outage, and all but the counter still do after
+// a restart.
+func TestOutageIsShownEverywhereAndSurvivesRestart(t *testing.T) {
+	day, path := 24*time.Hour, filepath.Join(t.TempDir(), "history.db")
+	keeping := func(o *Options) {
+		o.Storage = config.Storage{Path: path, Metrics: day, Events: day, Rollups: []time.Duration{time.Hour}, Batch: 100, Flush: 10 * time.Second}
+	}
+
+	var first listedAvailability
+	simulated.Run(t, func(t *testing.T) {
+		c := fake.New(t, 3)
+		s, began := startWithDefaults(t, c.Endpoints(), keeping), time.Now()
+		time.Sleep(31 * time.Second)
+		c.Server(0).Kill()
+		c.Server(1).Kill()
+		time.Sleep(5 * time.Second) // between two history points
+		c.Server(0).Restart()
+		time.Sleep(30 * time.Second)
+
+		first = s.availabilitySince(began)
+		s.wantOneOutage(first)
+		counted := s.scrape("10")["etcd_monitor_cluster_availability_seconds_total{status=no_quorum}"]
+		if math.Abs(counted-first.Outages[0].Seconds) > 0.01 || counted < 5 || counted > 7 {
+			t.Errorf("the counter has %g s, and the API %v", counted, first.Outages)
+		}
+	})
+
+	simulated.Run(t, func(t *testing.T) {
+		began := time.Now() // Simulated time starts over.
+		time.Sleep(10 * time.Minute)
+		s := startWithDefaults(t, fake.New(t, 3).Endpoints(), keeping)
+		time.Sleep(30 * time.Second)
+
+		second := s.availabilitySince(began)
+		s.wantOneOutage(second)
+		if !second.Outages[0].Start.Equal(first.Outages[0].Start) || second.Unobserved < 500 || second.Unobserved > 550 {
+			t.Errorf("got %+v after %+v", second, first)
+		}
+	})
+}
+
+// wantOneOutage checks that the status page agrees with the API.
+func (s *scraped) wantOneOutage(a listedAvailability) {
+	s.t.Helper()
+	if len(a.Outages) != 1 {
+		s.t.Fatalf("got %v, want one outage", a.Outages)
+	}
+	o := a.Outages[0]
+
+	charts := answerTo[struct{ Outages [][2]float64 }](s.t, s, "/clusters/test/history")
+	start := float64(o.Start.UnixMilli()) / 1000
+	if len(charts.Outages) != 1 || charts.Outages[0][0] != start || math.Abs(charts.Outages[0][1]-start-o.Seconds) > 0.01 {
+		s.t.Errorf("the red area is %v, but the outage is %v", charts.Outages, o)
+	}
+
+	resp, err := simulated.Client(s.t).Get(s.url + "/clusters/test")
+	etcdtest.OK(s.t, err)
+	defer func() { _ = resp.Body.Close() }()
+	page, err := io.ReadAll(resp.Body)
+	etcdtest.OK(s.t, err)
+
+	clock := o.Start.Format(time.TimeOnly)
+	for _, want := range []string{clock + "</a></td><td>", "<td>no quorum</td>", "Availability: 9", clock + "</time>", "The quorum is lost"} {
+		if !strings.Contains(string(page), want) {
+			s.t.Errorf("the page lacks %q", want)
+		}
 	}
 }

@@ -17,6 +17,8 @@ type availabilityResponse struct {
 	Unobserved  float64   `json:"unobserved_seconds"`
 	Partial     bool      `json:"partial"`
 	Outages     []outage  `json:"outages"`
+
+	Unknown unknownFields `json:"unavailable"`
 }
 
 type outage struct {
@@ -46,9 +48,10 @@ func (a *api) availability(q *apiRequest) (any, error) {
 	sum := store.AvailabilityOf(earlier, recent, from, to)
 	seconds := func(d time.Duration) float64 { return float64(d.Milliseconds()) / 1000 }
 	answer := availabilityResponse{
-		Cluster: name, From: toUTCMillis(sum.From), To: toUTCMillis(sum.To), Ratio: sum.Ratio().Ptr(), Partial: partial,
+		Cluster: name, From: toUTCMillis(sum.From), To: toUTCMillis(sum.To), Partial: partial, Unknown: unknownFields{},
 		Available: seconds(sum.Available), Unavailable: seconds(sum.Unavailable), Unobserved: seconds(sum.Unobserved), Outages: []outage{},
 	}
+	answer.Ratio = nullable(&answer.Unknown, "availability", sum.Ratio(), "none of this time was observed")
 	for _, o := range sum.Outages {
 		answer.Outages = append(answer.Outages, outage{Start: toUTCMillis(o.From), Seconds: seconds(o.To.Sub(o.From)), Causes: o.Causes, Ongoing: o.Ongoing})
 	}

@@ -99,7 +99,7 @@ func TestEveryHistoryStoreGivesSameOutages(t *testing.T) {
 			t.Cleanup(server.Stop)
 			return databaseWithPeriods(t, config.Storage{PostgreSQL: server.Database(t)}, past)
 		},
-		"prometheus": func(t *testing.T) store.Archive { return prometheusWith(t, scrapesOf(past)) },
+		"prometheus": func(t *testing.T) store.Archive { return archiveOfSamples(t, scrapesOf(past)) },
 	} {
 		t.Run(source, func(t *testing.T) {
 			o := options(t, &stub{views: []fleet.View{named("lab")}, periods: recent})
@@ -198,5 +198,22 @@ func TestAvailabilityFromMemory(t *testing.T) {
 	o.Archive = archived{err: errors.New("the database is down")}
 	if a := availabilityAt(t, forEverybody(newAPI(o)), begin.Add(time.Second), begin.Add(time.Minute)); a.Available != 59 {
 		t.Errorf("while the database is down: %+v", a)
+	}
+}
+
+func TestAverageOfQuorumIsPartialIfItOmitsAnOutage(t *testing.T) {
+	t.Parallel()
+	one, at := cluster.Known[int64](1), time.Now().Add(-48*time.Hour).Truncate(24*time.Hour).Add(time.Hour)
+	healthy := store.Point{At: at, Values: store.Values{store.Up: one, store.Confirmed: one}}
+
+	for want, values := range map[bool]store.Values{false: healthy.Values, true: {store.Up: cluster.Known[int64](0)}} {
+		points := []store.Point{healthy, {At: at.Add(time.Minute), Values: values}}
+		h, w := forEverybody(newAPI(options(t, &stub{views: []fleet.View{named("lab")}, points: points}))), httptest.NewRecorder()
+		const path = "/api/v1/metrics/history?metric=cluster_has_quorum&duration=168h&step=24h&aggregate=avg"
+		h.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, http.NoBody))
+
+		if !strings.Contains(w.Body.String(), fmt.Sprintf(`"partial":%t`, want)) {
+			t.Errorf("partial is not %t in %s", want, w.Body)
+		}
 	}
 }

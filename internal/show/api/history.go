@@ -111,6 +111,9 @@ func (a *api) history(q *apiRequest) (any, error) {
 		Source: past.Source, Cluster: name, From: toUTCMillis(from), To: toUTCMillis(to), Step: past.Step.Seconds(),
 		Truncated: truncated, Partial: past.Partial, Series: []series{},
 	}
+	if slices.Contains(wanted, "cluster_has_quorum") && past.Step > 0 && slices.ContainsFunc(past.Rows, omitsUnknownQuorum) {
+		answer.Partial = true
+	}
 	for i := range historyMetrics {
 		c := &historyMetrics[i]
 		if !matchesFilter(wanted, c.name) {
@@ -128,6 +131,13 @@ func (a *api) history(q *apiRequest) (any, error) {
 		return answer.csv()
 	}
 	return answer, nil
+}
+
+// omitsUnknownQuorum reports whether a cluster's row has times without a value for the quorum, as when no member
+// responded. An aggregate of the rest flatters.
+func omitsUnknownQuorum(r store.Row) bool {
+	up, confirmed := &r.Sums[store.Up], &r.Sums[store.Confirmed]
+	return r.Member == 0 && up.N > 0 && (confirmed.N < up.N || up.Mean() < 1)
 }
 
 func (h *historyResponse) csv() (typedBody, error) {

@@ -233,11 +233,11 @@ func prometheusArchive(t *testing.T, points []store.Point, moved time.Time) stor
 			fmt.Fprintf(&text, line, sampledNames[m.ID], m.ID, p.At.Unix())
 		}
 	}
-	return prometheusWith(t, text.String())
+	return archiveOfSamples(t, text.String())
 }
 
-// prometheusWith starts a Prometheus that has the samples, which are in the OpenMetrics format.
-func prometheusWith(t *testing.T, samples string) store.Archive {
+// archiveOfSamples starts a Prometheus that has the samples, which are in the OpenMetrics format.
+func archiveOfSamples(t *testing.T, samples string) store.Archive {
 	t.Helper()
 	dir := t.TempDir()
 	etcdtest.OK(t, os.WriteFile(dir+"/samples", []byte(samples+"# EOF\n"), 0o600))

@@ -2033,7 +2033,7 @@ components:
         to: {type: string, format: date-time}
         step_seconds: {type: number, description: Time between points; 0 if all points are included.}
         truncated: {type: boolean, description: Only the newest points are included because of the limit.}
-        partial: {type: boolean, description: 'Points or whole series may be missing, because a part of the storage did not respond or has a gap.'}
+        partial: {type: boolean, description: 'Points or whole series may be missing, because a part of the storage did not respond or has a gap. If `cluster_has_quorum` is asked for by name, it is also true if a step leaves out time in which the quorum was unknown.'}
         series:
           type: array
           items: {$ref: '#/components/schemas/Series'}
@@ -2041,7 +2041,7 @@ components:
       description: How available a cluster was. It is available while it confirms a quorum and no alarm blocks writes.
       type: object
       additionalProperties: false
-      required: [cluster, from, to, availability, available_seconds, unavailable_seconds, unobserved_seconds, partial, outages]
+      required: [cluster, from, to, availability, available_seconds, unavailable_seconds, unobserved_seconds, partial, outages, unavailable]
       properties:
         cluster: {type: string}
         from: {type: string, format: date-time}
@@ -2055,6 +2055,10 @@ components:
           type: array
           description: Oldest first.
           items: {$ref: '#/components/schemas/Outage'}
+        unavailable:
+          type: array
+          items: {$ref: '#/components/schemas/Gap'}
+          description: Which of the fields above are null because they are unknown, and the reasons.
     Outage:
       description: A time in which the cluster was unavailable. It may reach beyond the requested times.
       type: object
@@ -2066,7 +2070,7 @@ components:
         causes:
           type: array
           description: In the order in which they appeared. `unreachable` means that no member responded to etcd-monitor.
-          items: {type: string, enum: [no_quorum, unreachable, nospace, corrupt]}
+          items: {type: string, enum: [election, no_quorum, unreachable, nospace, corrupt]}
         ongoing: {type: boolean}
     Threshold:
       description: A threshold of the bundled rules.

@@ -31,7 +31,7 @@ type outageRow struct {
 }
 
 var outageCauses = map[cluster.Availability]string{
-	cluster.NoQuorum: "no quorum", cluster.Unreachable: "unreachable from here",
+	cluster.Election: "leader election", cluster.NoQuorum: "no quorum", cluster.Unreachable: "unreachable from here",
 	cluster.NoSpaceAlarm: "NOSPACE alarm", cluster.CorruptAlarm: "CORRUPT alarm",
 }
 
