@@ -31,8 +31,8 @@ func Local(ctx context.Context, file *config.File) (_ *config.File, found string
 	return file, found, err
 }
 
-// LocalMembers is like Local, but also returns one local member of each cluster, keyed by cluster name.
-func LocalMembers(ctx context.Context, file *config.File) (_ *config.File, _ map[string]*host.Member, found string, _ error) {
+// LocalMembers is like Local, but also returns the host with the local members of each cluster, keyed by cluster name.
+func LocalMembers(ctx context.Context, file *config.File) (_ *config.File, _ map[string]*host.Host, found string, _ error) {
 	if file.HasExplicitEndpoints() {
 		return nil, nil, "", UsageError(errors.New("--local cannot be combined with endpoints from a flag, an ETCD_MONITOR_* variable or the configuration"))
 	}
@@ -44,10 +44,10 @@ func LocalMembers(ctx context.Context, file *config.File) (_ *config.File, _ map
 	}
 
 	clusters := host.ClusterConfigs(hosts, file.Clusters()[0])
-	members := map[string]*host.Member{}
+	byName := map[string]*host.Host{}
 	for i, h := range hosts {
 		m := h.Members[0]
-		members[clusters[i].Name] = m
+		byName[clusters[i].Name] = h
 		if strings.HasPrefix(m.Connection.Endpoint, "http:") && m.InContainer { // Plain HTTP does not need the container's TLS files, which only this process can open.
 			clusters[i].TLS = file.Clusters()[0].TLS
 		}
@@ -66,7 +66,7 @@ func LocalMembers(ctx context.Context, file *config.File) (_ *config.File, _ map
 	if os.Getenv(OverriddenByLocal) != "" {
 		found += " --local overrides " + OverriddenByLocal + "."
 	}
-	return file.WithClusters(clusters), members, found, nil
+	return file.WithClusters(clusters), byName, found, nil
 }
 
 // Clusters returns one Host for each cluster that has a member on this host. If no etcd is listening at the

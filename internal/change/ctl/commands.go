@@ -52,6 +52,10 @@ func commands() []command {
 		{name: "member remove", help: memberRemoveHelp, add: withTrustFlag(plannedCommand(declareMemberRemoveArgs)), formats: []string{"protobuf"}, printsMembers: true},
 		{name: "member replace", help: memberReplaceHelp, add: withTrustFlag(plannedCommand(declareMemberReplaceArgs))},
 		{name: "member update", help: memberUpdateHelp, add: plannedCommand(declareMemberUpdateArgs), formats: []string{"protobuf"}, printsMembers: true},
+		{
+			name: "ok-to-stop", help: okToStopHelp, add: addOKToStop,
+			example: "etcd-monitor ctl ok-to-stop --local --wait=5m && systemctl restart etcd",
+		},
 		{name: "repair corrupt", help: repairCorruptHelp, add: withTrustFlag(plannedCommand(declareRepairCorruptArgs))},
 		{name: "repair nospace", help: repairNoSpaceHelp, add: withQuotaFlag(addRepairNoSpace)},
 		{name: "repair quorum", help: repairQuorumHelp, add: addRepairQuorum, printsScript: true},

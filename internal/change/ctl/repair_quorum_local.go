@@ -22,7 +22,7 @@ import (
 func (q *repairQuorum) addLocalSources(ctx context.Context, files *recovery.Files, facts *ops.Facts, isLocal bool) {
 	var own []*host.Member
 	if isLocal {
-		own = []*host.Member{q.target.localMembers[facts.Cluster], q.target.ownMember}
+		own = []*host.Member{q.target.localMember(facts.Cluster), q.target.ownMember}
 	}
 
 	for _, m := range slices.Concat(own, q.target.directories.members) {

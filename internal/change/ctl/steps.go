@@ -205,7 +205,7 @@ func (t *target) site(ctx context.Context, dataDir *dataDirFlag, paths ...string
 
 	machine := local.Look(ctx)
 	m := memberOfDirectory(machine, site.DataDir)
-	t.ownMember, t.ownAddresses = t.localMembers[c.Name], machine.Addresses
+	t.ownMember, t.ownAddresses = t.localMember(c.Name), machine.Addresses
 	if m != nil && m.GetsLogin() {
 		t.ownMember = m
 	}

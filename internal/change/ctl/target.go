@@ -59,7 +59,7 @@ type target struct {
 	batchCluster *config.Cluster // in a batch, the batch's cluster, which replaces the configured one
 	loadedConfig *config.File    // the configuration; nil until first use
 
-	localMembers map[string]*host.Member // members found by --local, keyed by cluster name
+	localHosts map[string]*host.Host // what --local has found, keyed by cluster name
 
 	// ownMember is the member on this host that a recovery plan is for, or nil. It and the host's addresses are set by site.
 	ownMember    *host.Member
@@ -125,7 +125,7 @@ func (t *target) config(ctx context.Context) (_ *config.File, err error) {
 		return nil, cli.UsageError(errors.New("--local cannot be combined with --endpoints or --discovery-srv"))
 	default:
 		var found string
-		if t.loadedConfig, t.localMembers, found, err = cli.LocalMembers(ctx, t.loadedConfig); err == nil && t.stderr != nil {
+		if t.loadedConfig, t.localHosts, found, err = cli.LocalMembers(ctx, t.loadedConfig); err == nil && t.stderr != nil {
 			fmt.Fprint(t.stderr, shellComment("etcd-monitor: "+found))
 		}
 	}
@@ -372,22 +372,35 @@ func passwordFromVariables(name string) string {
 	return cmp.Or(os.Getenv("ETCDCTL_PASSWORD"), password)
 }
 
-// open connects to the target cluster and queries its members. It succeeds even if no member responds. The
-// caller must close the returned cluster.
-func (t *target) open(ctx context.Context) (*ops.Cluster, ops.Facts, error) {
+// localMember returns the first member of the cluster that --local has found, or nil.
+func (t *target) localMember(cluster string) *host.Member {
+	if h := t.localHosts[cluster]; h != nil {
+		return h.Members[0]
+	}
+	return nil
+}
+
+// connect returns the target cluster, which the caller must close.
+func (t *target) connect(ctx context.Context) (*ops.Cluster, error) {
 	settings, err := t.cluster(ctx)
 	if err != nil {
-		return nil, ops.Facts{}, err
+		return nil, err
 	}
 
 	by := "unknown"
 	if u, err := user.Current(); err == nil {
 		by = u.Username
 	}
-	c, err := ops.Open(ops.Options{
+	return ops.Open(ops.Options{
 		Cluster: settings, By: by, Printed: t.connection(settings), TrustedMember: t.trustedMember,
-		Local: t.localMembers[settings.Name], FreeSpace: local.FreeSpace,
+		Local: t.localMember(settings.Name), FreeSpace: local.FreeSpace,
 	})
+}
+
+// open connects to the target cluster and queries its members. It succeeds even if no member responds. The
+// caller must close the returned cluster.
+func (t *target) open(ctx context.Context) (*ops.Cluster, ops.Facts, error) {
+	c, err := t.connect(ctx)
 	if err != nil {
 		return nil, ops.Facts{}, err
 	}

@@ -98,16 +98,17 @@ func (c *Cluster) Close() {
 // only through the member list.
 func (c *Cluster) Observe(ctx context.Context) (Facts, error) {
 	end := time.Now().Add(discoveryTimeout)
-	seen, err := c.looker.Until(ctx, func(l *look.Look) bool {
-		v := &l.Verdict
-		unseen := slices.ContainsFunc(v.Members, func(m cluster.Member) bool { return m.Listed && m.Started && (m.Unreached || !m.Up.OK) })
-		complete := v.Up && !unseen && !memberListTimedOut(v)
-		return complete || time.Now().After(end)
-	})
+	seen, err := c.looker.Until(ctx, func(l *look.Look) bool { return allSeen(&l.Verdict) || time.Now().After(end) })
 	if err != nil {
 		return Facts{}, err
 	}
 	return c.factsOf(ctx, seen.Verdict), nil
+}
+
+// allSeen reports whether a look has found the state of every started member.
+func allSeen(v *cluster.Verdict) bool {
+	unseen := slices.ContainsFunc(v.Members, func(m cluster.Member) bool { return m.Listed && m.Started && (m.Unreached || !m.Up.OK) })
+	return v.Up && !unseen && !memberListTimedOut(v)
 }
 
 // observe implements clusterClient.

@@ -154,9 +154,15 @@ func memberListTimedOut(v *cluster.Verdict) bool {
 
 // checkOperable returns an error if nothing at all may be changed in this cluster.
 func (f *Facts) checkOperable() error {
-	switch {
-	case f.Defragmentation() != "": // This comes first, because it may be why no member responds.
+	if f.Defragmentation() != "" { // This comes first, because it may be why no member responds.
 		return errors.New(f.Defragmentation() + ": wait until it responds again, then repeat this command")
+	}
+	return f.checkQuorate()
+}
+
+// checkQuorate returns an error unless there is one cluster, with a quorum, a confirmed member list and a known leader.
+func (f *Facts) checkQuorate() error {
+	switch {
 	case !f.Up:
 		return f.refusedFor(check.Unreachable, f.PrependFailures("no member is responding"))
 	case cluster.IsTrue(f.SplitBrain.ClusterID):
