@@ -94,7 +94,7 @@ var jsonCommands = []jsonCommand{
 	{name: "defrag", args: "--dry-run --allow-outage", ours: ctl.Outcome{}},
 	{name: "repair nospace", args: "--dry-run --allow-outage", ours: ctl.Outcome{}},
 	{name: "repair quorum", ours: recovery.Recovery{}, code: cli.ExitFailed}, // the cluster has one
-	{name: "ok-to-stop", args: "$M1", ours: ctl.OKToStopResult{}},
+	{name: "ok-to-stop", args: "$M1", ours: ops.StopAnswer{}},
 	{name: "unlock", ours: ctl.UnlockResult{}},
 
 	{name: "member list"},

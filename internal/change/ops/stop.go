@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -15,31 +14,48 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/look"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
 // stopMetricsTimeout limits the wait for metrics, so that a silent port does not let the look grow old.
 const stopMetricsTimeout = time.Second
 
-// StopAnswer says whether members may be stopped now.
-type StopAnswer struct {
-	OK     bool   `json:"ok"`
-	Reason string `json:"reason"`
-	// WaitingCanHelp is true for a no that may become a yes with the same command line.
-	WaitingCanHelp bool     `json:"waiting_can_help"`
-	Members        []string `json:"members"`          // their labels; empty if they were not found
-	Leader         string   `json:"leader,omitempty"` // the label of the cluster's leader, if it is known
-	Leads          *bool    `json:"leads,omitempty"`  // whether the leader is among Members, if that is known
+// NoLockNote goes with every StopAnswer.
+const NoLockNote = "This only reads and is no lock: two callers at the same time can both get a yes."
+
+// StopQuestion asks whether members may be stopped together.
+type StopQuestion struct {
+	Members []string
+	Host    *host.Host    // its members are meant if Members is empty
+	Wait    time.Duration // for a yes
 }
 
-// OKToStop looks at the cluster until the members may be stopped, waiting cannot help, or the wait is over. It calls
-// names for each look, and waiting for each no that it waits out. The only error is that of ctx.
-func (c *Cluster) OKToStop(ctx context.Context, names func(*cluster.Verdict) ([]string, error), wait time.Duration, waiting func(StopAnswer)) (a StopAnswer, _ error) {
-	start := time.Now()
-	lastHope := start
+// StopAnswer answers a StopQuestion.
+type StopAnswer struct {
+	OK             bool     `json:"ok"`
+	WaitingCanHelp bool     `json:"waiting_can_help"` // true for a no that may become a yes
+	Reason         string   `json:"reason"`
+	Members        []string `json:"members"`          // their labels; empty unless all were found
+	Leader         string   `json:"leader,omitempty"` // the label of the cluster's leader, if it is known
+	Leads          *bool    `json:"leads,omitempty"`  // whether the leader is among Members, if that is known
+	Note           string   `json:"note"`
+}
 
-	_, err := c.looker.Until(ctx, func(l *look.Look) bool {
-		a = c.answerStop(ctx, l.Verdict, names)
-		if a.WaitingCanHelp && time.Since(start) < wait {
+// OKToStop looks at the cluster until the answer is yes, waiting cannot help, or the wait is over. It calls waiting
+// for each no that it waits out. The only error is that of ctx.
+func (c *Cluster) OKToStop(ctx context.Context, q StopQuestion, waiting func(StopAnswer)) (a StopAnswer, err error) {
+	start, lastHope := time.Now(), time.Now()
+	_, err = c.looker.Until(ctx, func(l *look.Look) bool {
+		brief, cancel := context.WithTimeout(ctx, stopMetricsTimeout)
+		defer cancel()
+		f := c.factsOf(brief, l.Verdict)
+
+		if a = f.answerStop(q); a.OK {
+			if err := c.checkNoOperation(ctx, &f); err != nil {
+				a.OK, a.WaitingCanHelp, a.Reason = false, true, err.Error()
+			}
+		}
+		if a.WaitingCanHelp && time.Since(start) < q.Wait && ctx.Err() == nil {
 			lastHope = time.Now()
 			waiting(a)
 			return false
@@ -47,25 +63,10 @@ func (c *Cluster) OKToStop(ctx context.Context, names func(*cluster.Verdict) ([]
 
 		// A member may yet be found at another of its URLs.
 		searching := c.opts.Cluster.DiscoverMembers && !allSeen(&l.Verdict) && time.Since(lastHope) < discoveryTimeout
-		return a.OK || !searching || wait > 0 && a.WaitingCanHelp
+		waitIsOver := a.WaitingCanHelp && q.Wait > 0
+		return a.OK || waitIsOver || !searching
 	})
 	return a, err
-}
-
-// answerStop answers for one look.
-func (c *Cluster) answerStop(ctx context.Context, v cluster.Verdict, names func(*cluster.Verdict) ([]string, error)) StopAnswer {
-	brief, cancel := context.WithTimeout(ctx, stopMetricsTimeout)
-	defer cancel()
-	f := c.factsOf(brief, v)
-
-	a := f.answerStop(names)
-	if !a.OK {
-		return a
-	}
-	if err := c.checkNoOperation(ctx, &f); err != nil {
-		a.OK, a.WaitingCanHelp, a.Reason = false, true, err.Error()
-	}
-	return a
 }
 
 // checkNoOperation returns an error if an operation holds the lock, because it may be about to block or remove a member.
@@ -91,33 +92,39 @@ func (c *Cluster) checkNoOperation(ctx context.Context, f *Facts) error {
 }
 
 // answerStop decides from the facts alone.
-func (f *Facts) answerStop(names func(*cluster.Verdict) ([]string, error)) StopAnswer {
-	a := StopAnswer{Members: []string{}}
-	ids, nameErr := f.findMembers(names)
-	for _, id := range ids {
-		a.Members = append(a.Members, f.LabelOf(id))
-	}
-	if leader := f.Leader.Leader; leader != 0 && len(ids) > 0 {
-		a.Leader, a.Leads = f.LabelOf(leader), new(slices.Contains(ids, leader))
+func (f *Facts) answerStop(q StopQuestion) StopAnswer {
+	stopped, nameErr := f.membersOf(q)
+	a := StopAnswer{Members: append([]string{}, lists.Map(stopped, f.LabelOf)...), Note: NoLockNote}
+	if leader := f.Leader.Leader; leader != 0 && nameErr == nil {
+		a.Leader, a.Leads = f.LabelOf(leader), new(slices.Contains(stopped, leader))
 	}
 
-	stateErr := f.checkQuorate()
+	others := slices.DeleteFunc(slices.Clone(f.Members), func(m cluster.Member) bool { return !m.Listed || slices.Contains(stopped, m.ID) })
 	isSplit := cluster.IsTrue(f.SplitBrain.ClusterID) || cluster.IsTrue(f.SplitBrain.Leaders)
-	switch {
-	case nameErr != nil && len(f.List) > 0 && !isSplit:
+	hasList := f.Voters.OK && !isSplit
+
+	switch stateErr := f.checkQuorate(); {
+	case hasList && nameErr != nil:
 		a.Reason = nameErr.Error()
+	case hasList && !f.mayBecomeQuorum(others) && f.voterCount() > 2:
+		a.Reason = fmt.Sprintf("the quorum needs %d of %d voting members: stop fewer at once", f.quorumSize(), f.voterCount())
+	case hasList && !f.mayBecomeQuorum(others):
+		a.Reason = "a cluster with " + display.Count(f.voterCount(), "voting member") + " cannot spare one: accept the outage, or first grow it to three with " +
+			f.quotedCommand("member add NAME --peer-urls=URL --promote")
+	case errors.Is(stateErr, errNoLeader) && f.shutOut():
+		a.Reason = f.PrependFailures("specify a user with permission to request the members' status")
 	case stateErr != nil:
 		a.Reason, a.WaitingCanHelp = stateErr.Error(), !isSplit && !f.shutOut()
 	default:
-		f.countRemaining(&a, ids)
+		a.OK, a.Reason = f.keepQuorum(others)
+		a.WaitingCanHelp = !a.OK && f.mayBecomeQuorum(slices.DeleteFunc(others, f.outOfSight))
 	}
 	return a
 }
 
-// findMembers returns the IDs of the named members, each once.
-func (f *Facts) findMembers(names func(*cluster.Verdict) ([]string, error)) (ids []cluster.ID, _ error) {
-	list, err := names(&f.Verdict)
-	for _, name := range list {
+// membersOf returns the IDs of the members that the question is about, each once.
+func (f *Facts) membersOf(q StopQuestion) (ids []cluster.ID, _ error) {
+	for _, name := range q.Members {
 		m, err := f.findMember(name)
 		if err != nil {
 			return nil, err
@@ -126,53 +133,53 @@ func (f *Facts) findMembers(names func(*cluster.Verdict) ([]string, error)) (ids
 			ids = append(ids, m.ID)
 		}
 	}
-	return ids, err
+	if len(ids) > 0 {
+		return ids, nil
+	}
+
+	for _, local := range q.Host.Members {
+		m := q.Host.Identify(local, &f.Verdict).Live
+		if m == nil {
+			return nil, fmt.Errorf("%s was not found in the member list: name the members to stop", local.Describe())
+		}
+		ids = append(ids, m.ID)
+	}
+	return ids, nil
 }
 
-// countRemaining answers for a cluster that has a quorum, by counting the voters that would keep it.
-func (f *Facts) countRemaining(a *StopAnswer, stopped []cluster.ID) {
-	var ready, problems []string
-	others, hidden, learners := 0, 0, 0
-	for i := range f.Members {
-		m := &f.Members[i]
-		if !m.Listed || slices.Contains(stopped, m.ID) {
-			continue
-		}
+// mayBecomeQuorum reports whether these members would be a quorum at their best. That includes the promotion of the
+// learners, which platforms such as k3s do by themselves.
+func (f *Facts) mayBecomeQuorum(members []cluster.Member) bool {
+	learners := lists.Count(members, func(m cluster.Member) bool { return m.Learner })
+	return len(members) >= cluster.QuorumSize(f.voterCount()+learners)
+}
 
-		if why := f.unreadyReason(m); why == "" {
-			ready = append(ready, m.Label)
+// keepQuorum reports whether these members would be a quorum now, and why.
+func (f *Facts) keepQuorum(members []cluster.Member) (ok bool, reason string) {
+	var ready []cluster.ID
+	var problems string
+	for _, m := range members {
+		if why := f.unreadyReason(&m); why != "" {
+			problems += "; " + f.describeMember(&m) + ": " + why
 		} else {
-			problems = append(problems, f.describeMember(m)+": "+why)
-		}
-
-		others++
-		if m.Learner {
-			learners++
-		}
-		if f.outOfSight(m) {
-			hidden++
+			ready = append(ready, m.ID)
 		}
 	}
 
-	// Some platforms promote their learners by themselves, so those are a reason to wait.
-	mayBecomeQuorum := func(n int) bool {
-		return n >= cluster.QuorumSize(f.voterCount()+learners) || n-learners >= f.quorumSize()
-	}
-	a.OK = len(ready) >= f.quorumSize()
-	a.WaitingCanHelp = !a.OK && mayBecomeQuorum(others-hidden)
-	a.Reason = fmt.Sprintf("the quorum is %d of %s, and %d would remain", f.quorumSize(), display.Count(f.voterCount(), "voting member"), len(ready))
-	if len(ready) > 0 {
-		a.Reason += " (" + strings.Join(ready, ", ") + ")"
+	// Reads show only the links to the present leader. A link works if either side could open it.
+	canLead := func(a cluster.ID) bool {
+		isLinked := func(b cluster.ID) bool { return a == b || !f.Digests[a].LacksLink(b) || !f.Digests[b].LacksLink(a) }
+		return a == f.Leader.Leader || lists.Count(ready, isLinked) >= f.quorumSize()
 	}
 
+	reason = fmt.Sprintf("the quorum needs %d of %s, and %d would remain ready", f.quorumSize(), display.Count(f.voterCount(), "voting member"), len(ready))
 	switch {
-	case mayBecomeQuorum(others):
-	case f.voterCount() > 2:
-		problems = append(problems, "stop fewer members at once")
-	default:
-		problems = append(problems, "accept an outage, or first grow the cluster to three voting members with "+f.quotedCommand("member add NAME --peer-urls=URL --promote"))
+	case len(ready) < f.quorumSize():
+		return false, reason + problems
+	case !slices.ContainsFunc(ready, canLead):
+		return false, reason + ", but they are not connected to each other: check their peer ports and certificates" + problems
 	}
-	a.Reason = strings.Join(append([]string{a.Reason}, problems...), "; ")
+	return true, reason
 }
 
 // unreadyReason returns why the quorum cannot rest on a member, or "" if it can.
@@ -192,7 +199,7 @@ func (f *Facts) unreadyReason(m *cluster.Member) string {
 }
 
 // outOfSight reports whether we could not confirm a member even if it were well.
-func (f *Facts) outOfSight(m *cluster.Member) bool {
+func (f *Facts) outOfSight(m cluster.Member) bool {
 	if !m.Started || m.Up.OK {
 		return false
 	}
@@ -202,7 +209,7 @@ func (f *Facts) outOfSight(m *cluster.Member) bool {
 	mayBeDown := func(e cluster.EndpointFailure) bool {
 		return (e.Member == m.Label || e.Member == "") && mayPass(e.Failure)
 	}
-	return seen < f.quorumSize() || !slices.ContainsFunc(f.Failed, mayBeDown)
+	return m.Unreached && seen < f.quorumSize() || !slices.ContainsFunc(f.Failed, mayBeDown)
 }
 
 // shutOut reports whether the endpoints or the credentials are why the cluster's state is unknown.
@@ -213,7 +220,7 @@ func (f *Facts) shutOut() bool {
 
 	rejects := func(m cluster.Member) bool { return m.ShutsUsOut() && !m.Read.Failure.Unanswered() }
 	misleads := func(b cluster.BlindSpot) bool {
-		return b.Subject == cluster.SubjectMembers && !mayPass(cluster.Failure{Reason: b.Reason}) || b.Reason == cluster.ReasonProxy
+		return b.Subject == cluster.SubjectMembers && (b.Reason == cluster.ReasonProxy || !b.Reason.Down())
 	}
 	return len(f.Failed) > 0 || slices.ContainsFunc(f.Members, rejects) || slices.ContainsFunc(f.BlindSpots, misleads)
 }
