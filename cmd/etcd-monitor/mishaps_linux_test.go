@@ -95,6 +95,7 @@ var withoutMishapRow = map[string]string{
 	"member promote":   "it differs from member add only in its steps",
 	"member replace":   "it differs from member add only in its steps",
 	"member update":    "it differs from member add only in its steps",
+	"ok-to-stop":       "it only reads",
 	"repair corrupt":   "it differs from repair nospace only in its steps",
 	"repair quorum":    "it only prints commands",
 	"snapshot remove":  "it removes files as snapshot save --keep does",

@@ -81,7 +81,7 @@ func TestOKToStopOnlyReadsAndWaits(t *testing.T) {
 func TestOKToStopDoesNotWaitForWrongEndpoints(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
-	c, other := etcdtest.New(t, etcdtest.Options{}), etcdtest.New(t, etcdtest.Options{Members: 1})
+	c, other := etcdtest.New(t, etcdtest.Options{}), etcdtest.New(t, etcdtest.Options{Members: 1, Learners: 1})
 	gateway, err := c.Gateway(t.Context())
 	etcdtest.OK(t, err)
 	proxy, err := c.GRPCProxy(t.Context())
@@ -91,6 +91,7 @@ func TestOKToStopDoesNotWaitForWrongEndpoints(t *testing.T) {
 	expectStop(t, []string{proxy}, "m0 --wait=1h", cli.ExitFailed, "endpoint of a voting member")
 	expectStop(t, slices.Concat(c.Endpoints(), other.Endpoints()), "m0 --wait=1h", cli.ExitFailed, "one cluster only")
 	expectStop(t, other.Endpoints(), "m0 --wait=1h", cli.ExitFailed, "cannot spare one")
+	expectStop(t, []string{other.Member(1).Endpoint()}, "m1 --wait=1h", cli.ExitFailed, "endpoint of a voting member")
 }
 
 func TestOKToStopWorksForUserWithoutRoles(t *testing.T) {

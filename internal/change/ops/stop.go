@@ -222,7 +222,8 @@ func (f *Facts) shutOut() bool {
 	misleads := func(b cluster.BlindSpot) bool {
 		return b.Subject == cluster.SubjectMembers && (b.Reason == cluster.ReasonProxy || !b.Reason.Down())
 	}
-	return len(f.Failed) > 0 || slices.ContainsFunc(f.Members, rejects) || slices.ContainsFunc(f.BlindSpots, misleads)
+	onlyLearners := f.QuorumUnknown == cluster.UnknownLearnerOnly
+	return len(f.Failed) > 0 || onlyLearners || slices.ContainsFunc(f.Members, rejects) || slices.ContainsFunc(f.BlindSpots, misleads)
 }
 
 // mayPass reports whether a failure can be that of a member that is restarting or busy.
