@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -157,10 +158,10 @@ func (f *Facts) mayBecomeQuorum(members []cluster.Member) bool {
 // keepQuorum reports whether these members would be a quorum now, and why.
 func (f *Facts) keepQuorum(members []cluster.Member) (ok bool, reason string) {
 	var ready []cluster.ID
-	var problems string
+	var problems strings.Builder
 	for _, m := range members {
 		if why := f.unreadyReason(&m); why != "" {
-			problems += "; " + f.describeMember(&m) + ": " + why
+			fmt.Fprintf(&problems, "; %s: %s", f.describeMember(&m), why)
 		} else {
 			ready = append(ready, m.ID)
 		}
@@ -175,9 +176,9 @@ func (f *Facts) keepQuorum(members []cluster.Member) (ok bool, reason string) {
 	reason = fmt.Sprintf("the quorum needs %d of %s, and %d would remain ready", f.quorumSize(), display.Count(f.voterCount(), "voting member"), len(ready))
 	switch {
 	case len(ready) < f.quorumSize():
-		return false, reason + problems
+		return false, reason + problems.String()
 	case !slices.ContainsFunc(ready, canLead):
-		return false, reason + ", but they are not connected to each other: check their peer ports and certificates" + problems
+		return false, reason + ", but they are not connected to each other: check their peer ports and certificates" + problems.String()
 	}
 	return true, reason
 }
