@@ -40,8 +40,8 @@ func (v *View) Evidence(now time.Time) *check.Evidence {
 }
 
 // Findings returns the findings with their suggested steps. The commands in the steps use the
-// connection settings in cfg, and ctl is the prefix of each `etcd-monitor ctl` command line.
-func (v *View) Findings(cfg config.Cluster, ctl string, now time.Time) []check.Finding {
+// connection settings in cfg, and ctl is as in [check.Situation].
+func (v *View) Findings(cfg config.Cluster, ctl func(endpoints ...string) string, now time.Time) []check.Finding {
 	return check.Advise(v.Health.Findings, check.Situation{Evidence: *v.Evidence(now), Config: cfg, Ctl: ctl})
 }
 

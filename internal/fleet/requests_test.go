@@ -61,7 +61,7 @@ func TestWritesThatAwaitedQuorumAreNotBlamedOnLoadAfterwards(t *testing.T) {
 			time.Sleep(30 * time.Second)
 
 			view := s.Latest()[0]
-			findings := slices.DeleteFunc(view.Findings(view.Config, "ctl", time.Now()), func(f check.Finding) bool { return f.ID != check.WritesSlow })
+			findings := slices.DeleteFunc(view.Findings(view.Config, nil, time.Now()), func(f check.Finding) bool { return f.ID != check.WritesSlow })
 			if len(findings) == 0 {
 				t.Fatal("the slow writes are not reported")
 			}

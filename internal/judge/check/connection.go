@@ -1,7 +1,8 @@
 package check
 
 import (
-	"cmp"
+	"slices"
+	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -15,7 +16,37 @@ func (e *Evidence) SetConnection(c config.Connection) { e.connection = c }
 // ctl returns a ctl command line for the cluster. The arguments in words must already be quoted.
 func (s *Situation) ctl(words string) string { return s.ctlPrefix() + " " + words }
 
-func (s *Situation) ctlPrefix() string { return cmp.Or(s.Ctl, s.connection.Ctl()) }
+func (s *Situation) ctlPrefix() string {
+	switch {
+	case s.Ctl == nil:
+		return s.connection.Ctl()
+	case s.reachesOnlyDiscoveredVoters():
+		return s.ctlAt(s.otherVoters("")...)
+	}
+	return s.Ctl()
+}
+
+// reachesOnlyDiscoveredVoters reports whether the configured endpoints have failed while other voters respond. The
+// exporter remembers those voters, but a new command could not find them.
+func (s *Situation) reachesOnlyDiscoveredVoters() bool {
+	v := &s.Verdict
+	responding := lists.Filter(v.Members, func(m cluster.Member) bool { return !m.Learner && isUp(&m) })
+	configuredFailed := slices.ContainsFunc(v.Failed, func(f cluster.EndpointFailure) bool { return slices.Contains(s.Configured, f.Endpoint) })
+	return configuredFailed && len(responding) > 0 && !slices.ContainsFunc(responding, func(m cluster.Member) bool { return m.Configured })
+}
+
+// withConnection returns a command that reaches the cluster, if it would rely on etcdctl's variables in vain.
+func (s *Situation) withConnection(command string) string {
+	if s.Ctl == nil {
+		return command
+	}
+	for etcdctl, ctl := range map[string]string{"etcdctl ": "raw ", "ETCDCTL_USER=root etcdctl ": "--user=root raw "} {
+		if words, found := strings.CutPrefix(command, etcdctl); found {
+			return s.ctl(ctl + words)
+		}
+	}
+	return command
+}
 
 // at returns the connection to the given endpoints, which a member may have reported.
 func (s *Situation) at(endpoints ...string) config.Connection {
@@ -23,9 +54,20 @@ func (s *Situation) at(endpoints ...string) config.Connection {
 	return s.connection.With(s.Config).At(safe...)
 }
 
+// ctlAt returns a ctl command prefix for the given endpoints, which a member may have reported.
+func (s *Situation) ctlAt(endpoints ...string) string {
+	if s.Ctl != nil {
+		return s.Ctl(lists.Map(endpoints, cluster.SafeEndpoint)...)
+	}
+	return s.at(endpoints...).Ctl()
+}
+
 // etcdctlAt returns an etcdctl command line for one member, using the endpoint at which it responded. The
 // user's own endpoints are unsuitable, because they may point to a learner or to a member that is down.
 func (s *Situation) etcdctlAt(member cluster.ID, words string) string {
+	if s.Ctl != nil {
+		return s.ctlAt(s.Endpoints[member]) + " raw " + words
+	}
 	return s.at(s.Endpoints[member]).Etcdctl() + " " + words
 }
 
@@ -39,7 +81,7 @@ func (s *Situation) ctlWithout(label string) string {
 	if reachesOthers && !s.connection.IsLocal() {
 		return s.ctlPrefix()
 	}
-	return s.at(s.otherVoters(label)...).Ctl()
+	return s.ctlAt(s.otherVoters(label)...)
 }
 
 // otherVoters returns the endpoints of the other running voting members. If none is known to be running, it

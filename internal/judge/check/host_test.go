@@ -146,7 +146,7 @@ func (s *scene) judged() (check.Health, *check.Evidence) {
 // findings returns those of the host and of the log, with their steps.
 func (s *scene) findings() []check.Finding {
 	health, e := s.judged()
-	advised := check.Advise(health.Findings, check.Situation{Evidence: *e, Ctl: "etcd-monitor ctl", Host: s.here})
+	advised := check.Advise(health.Findings, check.Situation{Evidence: *e, Host: s.here})
 	return slices.DeleteFunc(advised, func(f check.Finding) bool { return f.Source != check.Host && f.Source != check.Log })
 }
 

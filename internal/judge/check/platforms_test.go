@@ -222,7 +222,7 @@ func cellsOfLogs(site platform.Site) (cells []cell) {
 func cellsOfClusters(site platform.Site) (cells []cell) {
 	add := func(way string, c Cluster) {
 		view := c.CheckedView()
-		cells = append(cells, cellsOf(way, view.Findings(config.Cluster{Site: site}, "etcd-monitor ctl", Now))...)
+		cells = append(cells, cellsOf(way, view.Findings(config.Cluster{Site: site}, nil, Now))...)
 	}
 	for _, e := range Examples {
 		add("the members", e.Cluster)
@@ -264,7 +264,7 @@ func cellsOfHosts(t *testing.T, site platform.Site) (cells []cell) {
 			}
 
 			health, e := s.judged()
-			situation := check.Situation{Evidence: *e, Ctl: "etcd-monitor ctl", Host: s.here, Config: config.Cluster{Site: s.Site}}
+			situation := check.Situation{Evidence: *e, Host: s.here, Config: config.Cluster{Site: s.Site}}
 			cells = append(cells, cellsOf("the host", check.Advise(health.Findings, situation))...)
 		}
 	}

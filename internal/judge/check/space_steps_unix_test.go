@@ -16,7 +16,7 @@ import (
 
 func TestCompactionInJSONRunsWholeAfterSudo(t *testing.T) {
 	// This ctl prints who runs it, and cannot save a backup.
-	const ctl = `sh -c 'echo "$WHO $*"; [ "$1" != snapshot ]' ctl`
+	ctl := func(...string) string { return `sh -c 'echo "$WHO $*"; [ "$1" != snapshot ]' ctl` }
 
 	health, e := newScene(t, all(running, answers(WithDBSize(0.99*GiB)))).judged()
 	encoded, err := json.Marshal(check.Plan(check.Advise(health.Findings, check.Situation{Evidence: *e, Ctl: ctl})))

@@ -18,7 +18,9 @@ import (
 type Situation struct {
 	Evidence
 	Config config.Cluster // the connection settings to use in suggested commands
-	Ctl    string         // a ctl command prefix that replaces the one of [SetConnection]
+	// Ctl returns a ctl command prefix for the given endpoints, or else for the configured ones. The exporter sets it
+	// in place of [SetConnection]. Its reader has not exported etcdctl's variables, so ctl then runs etcdctl too.
+	Ctl func(endpoints ...string) string
 
 	Logs Logs
 	Host *host.Host // nil unless this host was inspected
@@ -58,7 +60,7 @@ func Advise(findings []Finding, s Situation) []Finding {
 
 		f.Steps = oneMachineEach(s.withPlatformProcedure(f))
 		for j := range f.Steps {
-			f.Steps[j].Commands = append([]string{}, f.Steps[j].Commands...)
+			f.Steps[j].Commands = lists.MapNonNil(f.Steps[j].Commands, s.withConnection)
 		}
 
 		if s.usedSite {

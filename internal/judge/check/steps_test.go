@@ -139,7 +139,7 @@ func TestPlanListsStepsOnceAndInOrder(t *testing.T) {
 		"other revisions": {uneven.With(otherRevision), []string{"ctl compaction --keep-revisions=0"}, ""},
 	} {
 		view := c.cluster.CheckedView()
-		plan := fmt.Sprint(check.Plan(view.Findings(config.Cluster{TLS: config.TLS{CertFile: "own.crt"}}, "", Now)))
+		plan := fmt.Sprint(check.Plan(view.Findings(config.Cluster{TLS: config.TLS{CertFile: "own.crt"}}, nil, Now)))
 
 		rest := plan
 		for _, want := range c.once {
@@ -189,7 +189,7 @@ func TestABackupPrecedesCompactionsAndDeletions(t *testing.T) {
 		"Kubernetes": Of(WithDBSize(0.9 * GiB)).With(func(v *View) { v.Kubernetes = cluster.Known(true) }),
 	} {
 		view, checked := c.CheckedView(), 0
-		for _, step := range check.Plan(view.Findings(config.Cluster{}, "", Now)) {
+		for _, step := range check.Plan(view.Findings(config.Cluster{}, nil, Now)) {
 			commands := strings.Join(step.Commands, "\n")
 			backup, _, compacts := strings.Cut(commands, " compact")
 			deletes := strings.Contains(step.Text, "still large")
@@ -205,5 +205,26 @@ func TestABackupPrecedesCompactionsAndDeletions(t *testing.T) {
 		if checked == 0 {
 			t.Errorf("%s: no step compacts or deletes", name)
 		}
+	}
+}
+
+// The exporter's steps come without exports of etcdctl's variables, so etcdctl would ask localhost without TLS.
+func TestExportersCommandsCarryTheirConnection(t *testing.T) {
+	ctl := func(endpoints ...string) string { return fmt.Sprint("CTL", endpoints) }
+	var all []string
+	for _, e := range Examples {
+		view := e.Cluster.CheckedView()
+		for _, step := range check.Plan(view.Findings(config.Cluster{}, ctl, Now)) {
+			all = append(all, step.Commands...)
+		}
+	}
+
+	for _, command := range all {
+		if strings.Contains(command, "etcdctl ") || strings.Contains(command, "etcd-monitor ctl") {
+			t.Errorf("this command does not say how to reach the cluster: %s", command)
+		}
+	}
+	if !strings.Contains(fmt.Sprint(all), "CTL[] raw endpoint status") {
+		t.Errorf("no command asks for the members' status: %q", all)
 	}
 }

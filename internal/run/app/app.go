@@ -204,7 +204,7 @@ func assemble(o Options, naming *config.Naming, stored storage) (*App, error) {
 		Fleet: a.fleet, Exporter: exporter, Logger: o.Logger, Events: events, Alerts: a.alerts, Alertmanager: source,
 		Benchmarks: a.benchmarks, Operations: a.operations, Remedies: a.remedies,
 		Access: func() config.Access { return *a.access.Load() }, Login: o.Web.Authenticator.Login(), Auditor: a.auditor, Archive: stored.archive,
-		Settings: o.API, DefaultCluster: a.defaultCluster, Ctl: a.ctlCommand, Configuration: a.activeConfig.Load, Reload: a.Reload, ScrapeCap: a.maxScrapeDuration,
+		Settings: o.API, DefaultCluster: a.defaultCluster, Connection: a.connection, Configuration: a.activeConfig.Load, Reload: a.Reload, ScrapeCap: a.maxScrapeDuration,
 		Site: naming.Site, NoExport: o.NoExport, Dashboards: o.Dashboards, Prefix: o.Prefix, ExternalURL: o.ExternalURL,
 	})
 
@@ -283,18 +283,18 @@ func (a *App) defaultCluster() string {
 	return ""
 }
 
-// ctlCommand returns the "etcd-monitor ctl" command prefix for the named cluster.
-func (a *App) ctlCommand(name string) string {
+// connection returns how printed commands reach the named cluster.
+func (a *App) connection(name string) config.Connection {
 	for _, c := range a.fleet.Configs() {
 		if c.Name != name {
 			continue
 		}
 		if file := a.activeConfig.Load(); file != nil {
-			return file.Connection(c).Ctl()
+			return file.Connection(c)
 		}
-		return c.Ctl()
+		return config.ConnectByFlags(c)
 	}
-	return "etcd-monitor ctl" // A reload has just removed the cluster.
+	return config.Connection{} // A reload has just removed the cluster.
 }
 
 // maxScrapeTimeout is the maximum duration of a scrape. The server's write timeout is slightly

@@ -68,12 +68,12 @@ type Options struct {
 	Auditor *Auditor
 
 	Settings       config.API
-	Site           promql.Site                 // label settings for discovery targets and dashboards
-	DefaultCluster func() string               // returns the cluster to use if a request names none
-	Ctl            func(cluster string) string // returns a cluster's ctl command prefix; nil means "etcd-monitor ctl"
-	Configuration  func() *config.File         // returns the active configuration, or nil if there is none
-	Reload         func() error                // reloads the configuration
-	ScrapeCap      func() time.Duration        // returns the upper limit for the scrape timeout that Prometheus requests
+	Site           promql.Site                            // label settings for discovery targets and dashboards
+	DefaultCluster func() string                          // returns the cluster to use if a request names none
+	Connection     func(cluster string) config.Connection // how printed commands reach a cluster; nil for their defaults
+	Configuration  func() *config.File                    // returns the active configuration, or nil if there is none
+	Reload         func() error                           // reloads the configuration
+	ScrapeCap      func() time.Duration                   // returns the upper limit for the scrape timeout that Prometheus requests
 
 	NoExport    bool     // serve no metrics
 	Dashboards  bool     // serve the Grafana dashboards
@@ -99,9 +99,6 @@ func New(o Options) http.Handler { return newAPI(o).handler() }
 func newAPI(o Options) *api {
 	o.Settings.Timeout = cmp.Or(max(o.Settings.Timeout, 0), defaultTimeout)
 	o.Settings.MaxConcurrent = cmp.Or(max(o.Settings.MaxConcurrent, 0), defaultMaxConcurrent)
-	if o.Ctl == nil {
-		o.Ctl = func(string) string { return "etcd-monitor ctl" }
-	}
 
 	return &api{
 		Options: o, startTime: time.Now(), proxySlots: newProxySlots(), limits: newLimits(o.Settings),

@@ -173,13 +173,19 @@ func (a *api) findings(view *fleet.View) []check.Finding {
 	var connection config.Cluster
 	for _, c := range a.Fleet.Configs() {
 		if c.Name == name {
-			connection.Site = c.Site
+			connection.Site, connection.Endpoints = c.Site, c.Endpoints
 			connection.TLS.CAFile, connection.TLS.CertFile = c.TLS.CAFile, c.TLS.CertFile
 			connection.Auth.Username, connection.Operations.Enabled = c.Auth.Username, c.Operations.Enabled
 		}
 	}
 
-	findings := view.Findings(connection, a.Ctl(name), time.Now())
+	var ctl func(endpoints ...string) string
+	if a.Connection != nil {
+		printed := a.Connection(name)
+		ctl = func(endpoints ...string) string { return printed.At(endpoints...).Ctl() }
+	}
+
+	findings := view.Findings(connection, ctl, time.Now())
 	for i := range findings {
 		findings[i].Since, findings[i].Ended = toUTCMillis(findings[i].Since), toUTCMillis(findings[i].Ended)
 	}

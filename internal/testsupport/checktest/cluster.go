@@ -288,7 +288,7 @@ func (c Cluster) CheckedView() fleet.View {
 // Findings returns the cluster's findings, including their remediation steps.
 func (c Cluster) Findings() []check.Finding {
 	v := c.CheckedView()
-	return v.Findings(config.Cluster{}, "etcd-monitor ctl", Now)
+	return v.Findings(config.Cluster{}, nil, Now)
 }
 
 func slowLogin(a *cluster.Answer, l *cluster.ListedMember) {
