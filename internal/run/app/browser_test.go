@@ -144,6 +144,27 @@ func (b *browser) await(selector, says string) time.Duration {
 	return time.Since(began)
 }
 
+// awaitTrue waits until a script returns true.
+func (b *browser) awaitTrue(script string) {
+	b.t.Helper()
+	etcdtest.Eventually(b.t, time.Minute, script, func() bool {
+		is, err := chromedp.Run(b.ctx, chromedp.Evaluate[bool](script))
+		return err == nil && is // a script fails while the browser goes to another page
+	})
+}
+
+// record collects each new value of an expression in the page's variable "recorded", however briefly it is shown.
+func (b *browser) record(expression string) {
+	b.t.Helper()
+	eval[bool](b, `{
+		const values = window.recorded = []
+		const note = () => { const value = `+expression+`; if (value !== values.at(-1)) values.push(value) }
+		new MutationObserver(note).observe(document, { subtree: true, childList: true, characterData: true, attributes: true })
+		note()
+		true
+	}`)
+}
+
 // picture saves the whole page for docs/, or only the given number of pixels from its top. It
 // does nothing unless the tests run for make pictures.
 func (b *browser) picture(name string, height ...int) {

@@ -138,6 +138,15 @@ remediation:
 	b.accessible("an outage to accept")
 	b.picture("page-operations-single")
 
+	// The only button belongs to the newest plan, and comes into view with it.
+	b.plan("defragment")
+	b.awaitTrue(`{
+		const plans = document.querySelectorAll('article.operation'), buttons = document.querySelectorAll('[data-start]')
+		const box = buttons[0].getBoundingClientRect(), inView = box.top >= 0 && box.bottom <= innerHeight
+		plans.length === 3 && buttons.length === 1 && plans[0].contains(buttons[0]) && inView
+	}`)
+	b.await("[data-start]", "Run this plan: defragment")
+
 	b.scheme("light")
 	b.size(1200, 900)
 	b.open(base + "/clusters/fragmented")

@@ -66,7 +66,7 @@ type memberRow struct {
 	Name, Path, Role string
 	State            cluster.HealthState
 	Says             string // "serving", or why the member is not serving requests
-	Bad              bool   // the member is unhealthy and not serving requests
+	Bad              bool   // the member rejects writes, or is unhealthy and not serving requests
 	Version          string
 	Size, Memory     string
 	Used             int // database size as a percentage of the quota
@@ -197,7 +197,11 @@ func quorumFact(view *fleet.View) fact {
 	f := fact{Name: "Voting members", Value: unknown}
 	if v.Voters.OK && v.VotersConfirmed.OK {
 		f.Value = formatNumber(v.VotersConfirmed) + " of " + formatNumber(v.Voters)
-		f.Note = "serving; the quorum is " + formatNumber(v.QuorumSize)
+		state := serving
+		if hasAlarm(v) && cluster.IsTrue(v.HasQuorum) {
+			state = "rejecting writes"
+		}
+		f.Note = state + "; the quorum is " + formatNumber(v.QuorumSize)
 	}
 	if cluster.IsFalse(v.HasQuorum) {
 		f.State = cluster.Unhealthy
@@ -359,7 +363,7 @@ func memberRowOf(m *cluster.Member, view *fleet.View, current cluster.Digest) me
 		Says: servingStatusOf(m, &view.Verdict), Version: unknown, Size: unknown, Answer: unknown, Lag: formatNumber(m.Lag),
 		Fsync: formatSeconds(view.Disks[m.ID].WALFsync), Memory: unknown,
 	}
-	r.Bad = r.Says != serving && r.State == cluster.Unhealthy
+	r.Bad = r.Says == rejectsWrites || r.Says != serving && r.State == cluster.Unhealthy
 	if m.Status == nil {
 		return r
 	}
@@ -398,7 +402,17 @@ func roleOf(m *cluster.Member, v *cluster.Verdict) string {
 	return "follower"
 }
 
-const serving = "serving"
+const serving, rejectsWrites = "serving", "rejects writes"
+
+// hasAlarm reports whether an alarm makes every member reject writes, whichever member has raised it.
+func hasAlarm(v *cluster.Verdict) bool {
+	for alarm := range v.ActiveAlarms {
+		if alarm.Type == cluster.NoSpace || alarm.Type == cluster.Corrupt {
+			return true
+		}
+	}
+	return false
+}
 
 // servingStatusOf returns "serving", or a short description of why the member is not serving requests.
 func servingStatusOf(m *cluster.Member, v *cluster.Verdict) string {
@@ -411,10 +425,10 @@ func servingStatusOf(m *cluster.Member, v *cluster.Verdict) string {
 		return "responding"
 	case m.Alarms["CORRUPT"]:
 		return "data corrupt"
-	case m.Alarms["NOSPACE"]:
-		return "rejects writes"
 	case m.Status != nil && v.CorruptSomewhere():
 		return "data in doubt"
+	case cluster.IsTrue(m.Up) && !cluster.IsFalse(m.Confirmed) && hasAlarm(v):
+		return rejectsWrites
 	case cluster.IsTrue(m.Confirmed):
 		return serving
 	}

@@ -33,7 +33,7 @@ type clusterRow struct {
 	Name, Path string
 	State      cluster.HealthState
 	More       int    // number of faults beyond the two that the row shows
-	Members    string // serving members and all voting members, as in 2/3
+	Members    string // confirmed and all voting members, as in 2/3
 }
 
 type label struct{ Name, Value string }
@@ -108,20 +108,20 @@ func filterLabels(views []fleet.View) []label {
 	return labels
 }
 
-// filterViews returns the clusters that match every word of a query. A word matches if it is part of the
-// cluster's name or equals a label, such as env=prod.
+// filterViews returns the clusters that match a query.
 func filterViews(views []fleet.View, query string) []fleet.View {
-	words := strings.Fields(strings.ToLower(query))
-	return slices.DeleteFunc(slices.Clone(views), func(v fleet.View) bool {
-		return slices.ContainsFunc(words, func(word string) bool { return !clusterMatchesWord(&v, word) })
-	})
+	return slices.DeleteFunc(slices.Clone(views), func(v fleet.View) bool { return !matchesQuery(&v, query) })
 }
 
-func clusterMatchesWord(v *fleet.View, word string) bool {
+// matchesQuery reports whether a query consists of the cluster's labels, such as team=Data Platform, and of
+// words that are part of its name or of a label's value.
+func matchesQuery(v *fleet.View, query string) bool {
+	padded := func(text string) string { return " " + strings.Join(strings.Fields(strings.ToLower(text)), " ") + " " }
+
+	rest, known := padded(query), padded(v.Verdict.Cluster)
 	for name, value := range v.Labels {
-		if strings.ToLower(name+"="+value) == word {
-			return true
-		}
+		rest = strings.ReplaceAll(rest, padded(name+"="+value), " ")
+		known += padded(value)
 	}
-	return strings.Contains(strings.ToLower(v.Verdict.Cluster), word)
+	return !slices.ContainsFunc(strings.Fields(rest), func(word string) bool { return !strings.Contains(known, word) })
 }

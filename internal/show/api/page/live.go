@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
@@ -15,8 +16,9 @@ const (
 	// connection to the cluster breaks, it is observed at once.
 	refreshInterval = 2 * time.Second
 	// maxRoundWait is how long a page waits for a round before it shows the members
-	// that have not responded as failed. The round continues without the page.
-	maxRoundWait = 3 * time.Second
+	// that have not responded as failed. The round continues without the page. It may have
+	// begun 1.25 s late, and its reads must have had the time to fail.
+	maxRoundWait = cluster.MinReadWait + 1500*time.Millisecond
 	// partialViewDelay is how long a page waits for an observation round before it shows the results that are
 	// already certain. A refused connection is detected immediately, but the round needs two more seconds to
 	// determine the effect on the quorum.
@@ -97,7 +99,8 @@ func (l *liveViews) refreshLoop(ctx context.Context, name string, w *subscriptio
 }
 
 // refresh runs one observation round and publishes its result, or the partial result once maxRoundWait has
-// expired. If the round takes longer than partialViewDelay, any conclusive partial result is published early.
+// expired. If the round takes longer than partialViewDelay, a conclusive partial result with news is
+// published early.
 func (l *liveViews) refresh(ctx context.Context, name string, w *subscription) {
 	// Cancel with a timer instead of a deadline, because a deadline would also apply to the round, which
 	// other callers share.
@@ -120,8 +123,7 @@ func (l *liveViews) refresh(ctx context.Context, name string, w *subscription) {
 	for {
 		select {
 		case <-waiting.C:
-			if view, ok := l.fleet.PartialView(name); ok && view.Conclusive() {
-				waiting.Stop()
+			if view, ok := l.fleet.PartialView(name); ok && view.Conclusive() && hasNews(&view.Verdict, w.view) {
 				l.publish(w, &view)
 			}
 		case view := <-result:
@@ -131,6 +133,18 @@ func (l *liveViews) refresh(ctx context.Context, name string, w *subscription) {
 			return
 		}
 	}
+}
+
+// hasNews reports whether an unfinished round contradicts what is shown about a member. Otherwise it only knows
+// less, and the page would alternate between the two. Without a View, the page shows the last finished round.
+func hasNews(partial *cluster.Verdict, shown *fleet.View) bool {
+	if shown == nil {
+		return partial.VotersConfirmed.OK
+	}
+	return slices.ContainsFunc(partial.Members, func(m cluster.Member) bool {
+		old := shown.Verdict.Member(m.ID)
+		return old == nil || m.Up.OK && m.Up != old.Up || m.Confirmed.OK && m.Confirmed != old.Confirmed
+	})
 }
 
 // publish stores a subscription's new View and wakes the waiting pages. A nil View means that the cluster has

@@ -134,7 +134,7 @@ func TestDisconnectTriggersRateLimitedRefresh(t *testing.T) {
 	})
 }
 
-// Certain results are shown before the round ends, and missing responses after 3 s.
+// Certain results are shown before the round ends, and missing responses after maxRoundWait.
 func TestConclusivePartialViewIsShownEarly(t *testing.T) {
 	for name, c := range map[string]struct {
 		soFar *fleet.View
@@ -148,6 +148,7 @@ func TestConclusivePartialViewIsShownEarly(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
+				c.soFar.Verdict.VotersConfirmed = cluster.Known(1)
 				l := newLiveViews(&counted{takes: time.Minute, soFar: c.soFar})
 				began := time.Now()
 				defer l.subscribe([]string{"prod"})()
@@ -158,6 +159,27 @@ func TestConclusivePartialViewIsShownEarly(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+func TestUnfinishedRoundIsShownOnlyWithNews(t *testing.T) {
+	t.Parallel()
+	yes, no, pending := cluster.Known(true), cluster.Known(false), cluster.Opt[bool]{}
+	shown := &fleet.View{Verdict: cluster.Verdict{Members: []cluster.Member{{ID: 1, Up: yes, Confirmed: no}}}}
+	for name, c := range map[string]struct {
+		member cluster.Member
+		shown  *fleet.View
+		want   bool
+	}{
+		"the read is pending": {cluster.Member{ID: 1, Up: yes, Confirmed: pending}, shown, false},
+		"the page is new":     {cluster.Member{ID: 1, Up: yes, Confirmed: pending}, nil, false},
+		"the member is down":  {cluster.Member{ID: 1, Up: no, Confirmed: pending}, shown, true},
+		"the quorum is back":  {cluster.Member{ID: 1, Up: yes, Confirmed: yes}, shown, true},
+		"a new member":        {cluster.Member{ID: 2}, shown, true},
+	} {
+		if got := hasNews(&cluster.Verdict{Members: []cluster.Member{c.member}}, c.shown); got != c.want {
+			t.Errorf("%s: %v", name, got)
+		}
 	}
 }
 

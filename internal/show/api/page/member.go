@@ -84,7 +84,7 @@ func ownMetricsOf(view *fleet.View, m *cluster.Member, now time.Time) (d cluster
 
 func memberSummary(r *memberRow) string {
 	switch {
-	case r.Role == "leader" && r.State == cluster.Healthy:
+	case r.Role == "leader" && r.State == cluster.Healthy && r.Says == serving:
 		return "Leads the cluster and serves requests."
 	case r.State == cluster.Healthy:
 		return strings.ToUpper(r.Role[:1]) + r.Role[1:] + ", " + r.Says + "."

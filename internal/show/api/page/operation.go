@@ -19,10 +19,10 @@ type operationRow struct {
 const maxShownOperations = 5
 
 func operationRows(list []ops.Job, now time.Time) (rows []operationRow) {
-	for _, job := range list[:min(len(list), maxShownOperations)] {
+	for place, job := range list[:min(len(list), maxShownOperations)] {
 		row := operationRow{Job: job, Clock: formatTime(job.Created, now), Running: job.State == ops.Running, States: make([]string, len(job.Plan.Steps))}
 		if job.State == ops.Planned {
-			row.Planned = job.Plan.Allowed()
+			row.Planned = place == 0 && job.Plan.Allowed() // An older plan's button would be taken for the new one's.
 			if now.Sub(job.Created) > ops.MaxPlanAge {
 				row.State, row.Planned = "expired", false
 			}

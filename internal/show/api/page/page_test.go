@@ -132,11 +132,14 @@ func TestFilterViewsMatchesNamesAndLabels(t *testing.T) {
 	for _, name := range []string{"eu-1", "eu-2", "us-1"} {
 		v := fleet.View{Verdict: cluster.Verdict{Cluster: name}, Labels: map[string]string{"env": "prod"}}
 		if name == "eu-2" {
-			v.Labels["env"] = "staging"
+			v.Labels["env"], v.Labels["team"] = "staging", "Data Platform"
 		}
 		views = append(views, v)
 	}
-	for query, want := range map[string]string{"": "eu-1 eu-2 us-1", "EU": "eu-1 eu-2", "eu env=prod": "eu-1", "env=pro": "", "1 env=prod": "eu-1 us-1"} {
+	for query, want := range map[string]string{
+		"": "eu-1 eu-2 us-1", "EU": "eu-1 eu-2", "eu env=prod": "eu-1", "env=pro": "", "1 env=prod": "eu-1 us-1",
+		"team=Data Platform": "eu-2", "team=data  platform env=staging eu": "eu-2", "team=Data": "", "prod": "eu-1 us-1", "platform": "eu-2",
+	} {
 		var got []string
 		for _, v := range filterViews(views, query) {
 			got = append(got, v.Verdict.Cluster)

@@ -5,11 +5,13 @@
   const main = document.getElementById('content')
   const seen = document.getElementById('seen')
   const connection = document.getElementById('connection')
+  const icon = document.getElementById('icon')
   const charts = () => document.getElementById('charts')
   const typing = () => document.activeElement?.name === 'q'
   // Browsers reject a fetch of a relative URL if the page's URL contains a password.
   const here = path => new URL(path, location.origin + location.pathname + location.search)
   let stream, silence
+  let wantedPlan // the ID of the element that will show the plan that was just requested
 
   // Updates must not replace the charts, or text that the user is typing.
   const keep = (before, after) => {
@@ -24,54 +26,71 @@
     connection.parentElement.classList.toggle('lost', lost)
   }
 
-  // A hung server does not close the connection, so ten seconds without an update count as a failure.
-  function alive() {
-    say('live,', false)
+  const isLost = () => connection.parentElement.classList.contains('lost')
+
+  // This icon is needed when the server is gone, so it must be in the cache by then.
+  new Image().src = icon.dataset.unknown
+
+  // Withdraws the verdict. A new stream begins with the whole content, which restores it.
+  function outdate() {
+    const verdict = main.querySelector('.verdict:not(.gone)')
+    if (!verdict || main.classList.contains('outdated')) return
+    main.classList.add('outdated')
+    verdict.querySelector('.summary').replaceChildren(document.getElementById('outdated').content.cloneNode(true))
+    document.title = 'No updates: ' + (verdict.dataset.title?.split(': ')[0] ?? 'all clusters')
+    icon.setAttribute('href', icon.dataset.unknown)
+  }
+
+  // A hung server, a buffering proxy and a dropped connection cause no error, so ten seconds without an update
+  // count as a failure. That includes a hidden tab, whose title and icon are still in view.
+  function expectUpdate() {
     clearTimeout(silence)
-    silence = setTimeout(() => say('No updates since', true), 10000)
+    silence = setTimeout(() => {
+      if (!isLost()) say('No updates since', true)
+      outdate()
+      reopen()
+    }, 10000)
   }
 
   function open() {
+    expectUpdate()
     stream = new EventSource(main.dataset.stream)
     stream.onerror = () => {
-      clearTimeout(silence)
+      if (isLost()) outdate() // One error is normal, because streams end when clusters change or a proxy's time is up.
       say('Not connected to etcd-monitor. Last update:', true)
       // A browser stops reconnecting if a proxy responds with an error, or if the
       // session has expired.
       if (stream.readyState === EventSource.CLOSED) refused()
     }
-    stream.addEventListener('seen', e => { seen.textContent = e.data; alive() })
+    stream.addEventListener('seen', e => { seen.textContent = e.data; say('live,', false); expectUpdate() })
     stream.addEventListener('part', e => {
       const source = charts()?.dataset.source
       Idiomorph.morph(main, e.data, { morphStyle: 'innerHTML', callbacks: { beforeNodeMorphed: keep } })
-      if (charts()?.dataset.source !== source) chart()
+      if (charts()?.dataset.source !== source || main.classList.contains('outdated')) chart()
+      main.classList.remove('outdated')
+      revealPlan()
       const verdict = main.querySelector('[data-state]')
       document.title = verdict.dataset.title ?? verdict.textContent.trim()
-      const icon = document.getElementById('icon')
       const href = icon.getAttribute('href').replace(/\w+\.svg.*/, verdict.dataset.state + '.svg')
       if (icon.getAttribute('href').split('?')[0] !== href) icon.setAttribute('href', href)
     })
   }
 
-  // A redirect of the page itself leads to the login page, so reload to follow it. Otherwise,
-  // reconnect later.
+  // A redirect of the page itself leads to the login page, so reload to follow it.
   async function refused() {
     try {
       const page = await fetch(here(''), { method: 'HEAD', redirect: 'manual', headers: { Accept: 'text/html' } })
       if (page.type === 'opaqueredirect') return location.reload()
       if (page.status === 404) say('No longer monitored. Last update:', true)
     } catch { /* the server is unreachable, and the page already says so */ }
-    setTimeout(reopen, 5000)
   }
 
-  function close() { stream.close(); clearTimeout(silence) }
-
-  function reopen() { close(); if (!document.hidden) open() }
+  function reopen() { stream.close(); if (!document.hidden) open() }
 
   open()
   // A browser opens at most six connections per server, so hidden tabs close their streams.
   document.addEventListener('visibilitychange', reopen)
-  window.addEventListener('pagehide', close)
+  window.addEventListener('pagehide', () => stream.close())
   window.addEventListener('pageshow', e => { if (e.persisted) reopen() })
 
   // The server filters updates by the search query, which is also stored in the URL.
@@ -99,7 +118,14 @@
     try {
       const answer = await fetch(here(form.dataset.api + path), request)
       say.textContent = answer.ok ? '' : (await answer.json()).error
+      return answer.headers.get('Location')?.split('/').at(-1) // the ID of what was created
     } catch { say.textContent = 'etcd-monitor does not respond.' }
+  }
+  function revealPlan() {
+    const plan = wantedPlan && document.getElementById(wantedPlan)
+    if (!plan) return
+    plan.scrollIntoView({ block: 'nearest' })
+    wantedPlan = undefined
   }
   main.addEventListener('submit', e => {
     const sent = { method: 'POST', headers: { 'Content-Type': 'application/json' } }
@@ -109,7 +135,7 @@
       call('operation', '', {
         ...sent,
         body: JSON.stringify({ cluster: decodeURIComponent(e.target.dataset.cluster), operation: operation.value, allow_outage: !!outage?.checked }),
-      })
+      }).then(id => { wantedPlan = id && 'o-' + id; revealPlan() })
     }
     if (e.target.id !== 'benchmark') return
     e.preventDefault()
@@ -181,8 +207,10 @@
     }
     const zoom = u => {
       if (u.select.width < 5) return
-      const at = px => new Date(Math.round(u.posToVal(px, 'x')) * 1000).toISOString().replace('.000', '')
-      location.assign('?' + new URLSearchParams({ from: at(u.select.left), to: at(u.select.left + u.select.width) }) + '#history')
+      // Rounding outwards keeps a range of less than a second from becoming empty.
+      const at = (px, round) => new Date(round(u.posToVal(px, 'x')) * 1000).toISOString().replace('.000', '')
+      const range = { from: at(u.select.left, Math.floor), to: at(u.select.left + u.select.width, Math.ceil) }
+      location.assign('?' + new URLSearchParams(range) + '#history')
     }
 
     // The legend shows the values under the pointer, otherwise the latest ones.
@@ -231,15 +259,16 @@
 
   let loading
   async function chart() {
-    clearTimeout(loading)
     const box = charts()
     if (!box) return
     if (!document.hidden) {
       try {
         const answer = await fetch(here(box.dataset.source))
-        if (answer.ok) draw(await answer.json())
+        const data = answer.ok && await answer.json()
+        if (data && !box.matches(':active')) draw(data) // New charts would end a drag.
       } catch { /* the server is unreachable, and the page already says so */ }
     }
+    clearTimeout(loading)
     if (!('fixed' in box.dataset)) loading = setTimeout(chart, 10000)
   }
   chart()

@@ -1,0 +1,153 @@
+package app
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest/fake"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
+)
+
+// TestPageIsSteadyAndItsStepsWorkWithoutQuorum loses the quorum together with the only configured endpoint.
+func TestPageIsSteadyAndItsStepsWorkWithoutQuorum(t *testing.T) {
+	suite.Alone(t) // The browser keeps the processors busy.
+	program := buildtest.Program(t, buildtest.Exporter)
+	b := openBrowser(t)
+	e := etcdtest.New(t, etcdtest.Options{Names: []string{"a", "b", "c"}, LogLevel: "error"})
+	b.open(startWithDefaults(t, e.Endpoints()[:1]).url)
+	b.await(".facts", "3 of 3")
+
+	etcdtest.OK(t, e.Member(0).Kill())
+	etcdtest.OK(t, e.Member(1).Kill())
+	b.await(".summary", "The quorum is lost")
+	b.await("#m-c", "responding, but cannot serve")
+	b.await(".facts", "0 of 3")
+
+	b.record(strings.Join([]string{"document.title", "(" + textOf("#m-c td:nth-of-type(2)") + ")", "(" + textOf(".facts b") + ")"}, "+ '; ' +"))
+	letPass(t, 12*time.Second) // several rounds
+	if shown := eval[[]string](b, "recorded"); len(shown) != 1 {
+		t.Errorf("while nothing happened, the page showed in turn: %q", shown)
+	}
+
+	commands := eval[[]string](b, "[...document.querySelectorAll('.steps code')].map(code => code.innerText)")
+	for words, want := range map[string]string{"repair quorum": "running member", "endpoint status": e.Member(2).Endpoint()} {
+		i := slices.IndexFunc(commands, func(command string) bool { return strings.Contains(command, words) })
+		if i < 0 {
+			t.Fatalf("no step runs %s: %q", words, commands)
+		}
+		shell := suite.Command(t, "sh", "-c", commands[i])
+		shell.Env = append(os.Environ(), "PATH="+filepath.Dir(program)+":"+os.Getenv("PATH"))
+		if out, err := shell.CombinedOutput(); err != nil || !strings.Contains(string(out), want) {
+			t.Errorf("%s: %v, want %q in:\n%s", commands[i], err, want, out)
+		}
+	}
+}
+
+// TestPageShowsThatEveryMemberRejectsWrites raises an alarm for one member, which etcd applies to all.
+func TestPageShowsThatEveryMemberRejectsWrites(t *testing.T) {
+	suite.Integration(t)
+	b := openBrowser(t)
+	e := etcdtest.New(t, etcdtest.Options{Names: []string{"a", "b", "c"}, LogLevel: "error"})
+	leader := e.Member(leaderOf(t, e))
+	full := e.Member((leader.Index() + 1) % 3)
+	etcdtest.OK(t, e.RaiseAlarm(t.Context(), pb.AlarmType_NOSPACE, full.ID()))
+	s := start(t, e.Endpoints())
+
+	b.open(s.url)
+	for _, m := range e.Members() {
+		b.await("#m-"+m.Name(), "rejects writes")
+	}
+	if facts := b.text(".facts"); strings.Contains(facts, "serving") {
+		t.Errorf("the key figures say: %s", facts)
+	}
+
+	etcdtest.OK(t, full.Kill())
+	b.await("#m-"+full.Name(), "refused")
+
+	b.open(s.url + "/clusters/test/members/" + leader.Name())
+	b.await(".summary", "ejects writes.")
+}
+
+// TestDragAcrossChartSelectsTimeRange drags across less than a second, and then while the charts are due to be
+// drawn again.
+func TestDragAcrossChartSelectsTimeRange(t *testing.T) {
+	suite.Integration(t)
+	b := openBrowser(t)
+	s := start(t, fake.Fleet(t, 1, 3)[0].Endpoints())
+
+	drag := func(last string, pixels float64, meanwhile func()) {
+		t.Helper()
+		b.open(s.url + "/?last=" + last)
+		b.await("#connection", "live")
+		b.do("charts", chromedp.WaitVisible(chromedp.CSS("#charts canvas")))
+		at := eval[struct{ X, Y float64 }](b, `{
+			const chart = document.querySelector('.u-over')
+			chart.scrollIntoView({ block: 'center', behavior: 'instant' })
+			const box = chart.getBoundingClientRect();
+			({ X: box.x + box.width / 2, Y: box.y + box.height / 2 })
+		}`)
+		b.do("press", chromedp.MouseEvent(chromedp.MouseMoved, at.X, at.Y),
+			chromedp.MouseEvent(chromedp.MousePressed, at.X, at.Y, chromedp.ButtonLeft, chromedp.ClickCount(1)),
+			chromedp.MouseEvent(chromedp.MouseMoved, at.X+pixels/2, at.Y, chromedp.ButtonLeft))
+		meanwhile()
+		b.do("release", chromedp.MouseEvent(chromedp.MouseMoved, at.X+pixels, at.Y, chromedp.ButtonLeft),
+			chromedp.MouseEvent(chromedp.MouseReleased, at.X+pixels, at.Y, chromedp.ButtonLeft, chromedp.ClickCount(1)))
+		b.await(".windows [aria-current]", " to ")
+	}
+
+	t.Log("a narrow drag")
+	drag("1s", 8, func() {})
+	b.do("charts", chromedp.WaitVisible(chromedp.CSS("#charts canvas")))
+
+	t.Log("a slow drag")
+	drag("1m", 300, func() {
+		const loads = "performance.getEntriesByType('resource').filter(e => e.name.includes('/history')).length"
+		eval[bool](b, "document.querySelector('main').style.paddingBottom = '5rem'; true") // as when an event is added
+		b.awaitTrue(fmt.Sprint(loads, " > ", eval[int](b, loads)))
+		letPass(t, time.Second) // for drawing them
+	})
+	seconds := eval[int](b, "{ const at = name => Date.parse(new URLSearchParams(location.search).get(name)); (at('to') - at('from')) / 1000 }")
+	if seconds < 15 || seconds > 20 {
+		t.Errorf("a drag across two sevenths of a minute selects %d s", seconds)
+	}
+}
+
+// TestOverviewFindsLabelsAndPagesFitLongNames follows the overview's own link for a label with a space.
+func TestOverviewFindsLabelsAndPagesFitLongNames(t *testing.T) {
+	suite.Integration(t)
+	b := openBrowser(t)
+	const long = "ip-10-120-200-101.eu-central-1.compute.internal-0123456789abcdef"
+	e := etcdtest.New(t, etcdtest.Options{Members: 1, Names: []string{long}, LogLevel: "error"})
+	etcdtest.OK(t, e.Put(t.Context(), 10, 10))
+	s := startWithDefaults(t, e.Endpoints(), func(o *Options) {
+		o.Clusters = []config.Cluster{clusterAt("lake", e.Endpoints()), clusterAt("shop", fake.Fleet(t, 1, 1)[0].Endpoints())}
+		o.Clusters[0].Labels, o.Clusters[1].Labels = map[string]string{"team": "Data Platform"}, map[string]string{"team": "Data"}
+	})
+
+	b.open(s.url)
+	b.click("#search a[href*=Platform]")
+	b.awaitTrue("location.search !== '' && document.querySelectorAll('[id^=c-]').length === 1 && !!document.getElementById('c-lake')")
+
+	b.open(s.url + "/clusters/lake")
+	b.await("[aria-labelledby=members]", "serving")
+	if hidden := eval[int](b, "Math.max(...[...document.querySelectorAll('.scroll')].map(e => e.scrollWidth - e.clientWidth))"); hidden > 0 {
+		t.Errorf("on a desktop, %d pixels of a table are out of sight", hidden)
+	}
+
+	b.size(320, 700)
+	b.open(s.url + "/clusters/lake/members/" + long)
+	b.await("[aria-labelledby=calls]", "KV/Put")
+	b.fits(320)
+	b.accessible("a member on a phone")
+}
