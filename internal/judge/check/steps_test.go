@@ -220,7 +220,8 @@ func TestExportersCommandsCarryTheirConnection(t *testing.T) {
 	}
 
 	for _, command := range all {
-		if strings.Contains(command, "etcdctl ") || strings.Contains(command, "etcd-monitor ctl") {
+		needsCluster := !strings.Contains(command, "snapshot check /")
+		if needsCluster && (strings.Contains(command, "etcdctl ") || strings.Contains(command, "etcd-monitor ctl")) {
 			t.Errorf("this command does not say how to reach the cluster: %s", command)
 		}
 	}
