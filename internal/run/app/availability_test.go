@@ -243,7 +243,7 @@ func (s *scraped) wantOneOutage(a listedAvailability) {
 	etcdtest.OK(s.t, err)
 
 	clock := o.Start.Format(time.TimeOnly)
-	for _, want := range []string{clock + "</a></td><td>", "<td>no quorum</td>", "Availability: 9", clock + "</time>", "The quorum is lost"} {
+	for _, want := range []string{clock + "</a></td><td>", ">no quorum</td>", "Availability: 9", clock + "</time>", "The quorum is lost"} {
 		if !strings.Contains(string(page), want) {
 			s.t.Errorf("the page lacks %q", want)
 		}

@@ -54,6 +54,44 @@ func TestPageIsSteadyAndItsStepsWorkWithoutQuorum(t *testing.T) {
 	}
 }
 
+// TestPageDrawsAndListsShortOutage loses the quorum between two points of the history.
+func TestPageDrawsAndListsShortOutage(t *testing.T) {
+	suite.Alone(t) // The browser keeps the processors busy.
+	b := openBrowser(t)
+	e := etcdtest.New(t, etcdtest.Options{LogLevel: "error"})
+	s := startWithDefaults(t, e.Endpoints(), func(o *Options) { o.Watch.MetricsInterval, o.Watch.Probe.Samples = time.Hour, 3600 })
+	b.open(s.url + "/?last=1m")
+	b.await("#availability", "Availability: 100 %")
+
+	killed := time.Now()
+	etcdtest.OK(t, e.Member(0).Kill())
+	etcdtest.OK(t, e.Member(1).Kill())
+	b.await("#outages", "ongoing")
+	launched := time.Now()
+	etcdtest.OK(t, e.Member(0).Launch())
+	b.await(".events", "The quorum is restored")
+	b.awaitTrue(`!document.querySelector('#outages').innerText.includes('ongoing')`)
+
+	timeOf := func(event string) time.Time {
+		return eval[time.Time](b, `[...document.querySelectorAll('.events li')].find(li => li.innerText.includes('`+event+`')).firstChild.dateTime`)
+	}
+	lost, restored := timeOf("quorum is lost"), timeOf("quorum is restored")
+	if lost.Sub(killed).Abs() > 5*time.Second || restored.Before(launched.Truncate(time.Second)) || strings.Contains(b.text(".events"), "restored: 1 of") {
+		t.Errorf("killed at %v and started at %v, but the events are:\n%s", killed, launched, b.text(".events"))
+	}
+	b.await("#outages", lost.Format(time.TimeOnly))
+
+	// Its link selects the outage and a minute on each side. Only the outage is a wide area of translucent red.
+	b.click("#outages a")
+	b.await(".windows [aria-current]", " to ")
+	b.awaitTrue(`(() => {
+		const canvas = document.querySelector('#charts canvas')
+		const row = canvas?.getContext('2d').getImageData(0, canvas.height >> 1, canvas.width, 1).data ?? []
+		return row.filter((alpha, i) => i % 4 === 3 && alpha > 25 && alpha < 45 && row[i - 3] > row[i - 2] + 50).length > 10
+	})()`)
+	b.accessible("outages")
+}
+
 // TestPageShowsThatEveryMemberRejectsWrites raises an alarm for one member, which etcd applies to all.
 func TestPageShowsThatEveryMemberRejectsWrites(t *testing.T) {
 	suite.Integration(t)
