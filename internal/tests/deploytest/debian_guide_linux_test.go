@@ -53,7 +53,7 @@ func (s debianServer) blocks(page, heading string) (all []string) {
 	section = strings.NewReplacer("HOST", "10.0.0.1", "alertmanager.example.com", "localhost",
 		"https://hooks.slack.com/...", s.sinks.URL+"/slack").Replace(section)
 
-	for _, block := range regexp.MustCompile("(?s)```\\w+\n(.*?)\n```").FindAllStringSubmatch(section, -1) {
+	for _, block := range regexp.MustCompile("(?s)```\\w+\n(.*?)\n *```").FindAllStringSubmatch(section, -1) {
 		all = append(all, block[1])
 	}
 	return all
@@ -91,8 +91,6 @@ func (s debianServer) followGuide(hurry func()) {
 	s.sendTestAlerts("ours")
 
 	// Steps 7 and 8 come before step 6, because the benchmark needs all members.
-	silence := next()
-	endSilence := next()
 	s.sh(next())
 	s.add(debianPrometheus, next())
 	s.await(next())
@@ -102,9 +100,10 @@ func (s debianServer) followGuide(hurry func()) {
 	s.awaitTestAlerts("slack", "ours")
 	s.awaitTitle("slack", "[WARNING] EtcdMemberDown", "etcd cluster main")
 
-	s.sh(silence)
+	silence := s.blocks("tasks.md", "Restart one member at a time")[0]
+	s.sh(strings.Replace(silence, "cluster=prod", "cluster=main", 1))
 	s.await("amtool alert query --silenced | grep EtcdMemberDown")
-	s.sh(endSilence)
+	s.sh("amtool silence expire $(amtool silence query -q)")
 	s.await("amtool alert query --active | grep EtcdMemberDown")
 
 	s.sh("! journalctl --unit='prometheus*' | grep -E 'unexpected status code|error (parsing|executing) template'")

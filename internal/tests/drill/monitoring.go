@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/alerttest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
@@ -91,7 +92,7 @@ func (s *Site) controlExporterUnit(args string) error {
 	return fmt.Errorf("no stand-in for: systemctl %s", args)
 }
 
-// startMonitoringFor starts the exporter or Prometheus if the command refers to it and it has not been started yet.
+// startMonitoringFor starts the exporter, Prometheus or Alertmanager if the command refers to it and it has not been started yet.
 func (s *Site) startMonitoringFor(command string) {
 	s.T.Helper()
 	if strings.Contains(command, "$MONITOR") && s.exporter == nil {
@@ -100,6 +101,19 @@ func (s *Site) startMonitoringFor(command string) {
 	if strings.Contains(command, "$PROM") && s.prometheus == "" {
 		s.StartPrometheus()
 	}
+	if strings.HasPrefix(command, "amtool ") && s.placeholders[exampleAlertmanager] == "" {
+		file := s.WriteFile("alertmanager.yml", "{route: {receiver: nobody}, receivers: [{name: nobody}]}")
+		s.UseAlertmanager(alerttest.Run(s.T, buildtest.Tool(s.T, "alertmanager"), file).URL)
+	}
+}
+
+const exampleAlertmanager = "http://alertmanager.example.com:9093"
+
+// UseAlertmanager installs amtool, and points the manual's commands to the Alertmanager at url.
+func (s *Site) UseAlertmanager(url string) {
+	s.T.Helper()
+	s.Set(exampleAlertmanager, url)
+	s.Machine(1).Run("PATH=" + filepath.Dir(buildtest.Tool(s.T, "amtool")) + string(os.PathListSeparator) + "$PATH")
 }
 
 // StartPrometheus starts the site's Prometheus, which the runbooks call $PROM. It scrapes the members every

@@ -63,6 +63,22 @@ func (m *Machine) Follow(name string) string {
 	return m.Run(m.site.Commands(name)...)
 }
 
+// RollingRestart is the section of the manual with the procedure for planned work.
+const RollingRestart = "tasks#restart-one-member-at-a-time"
+
+// RestartAsPrinted follows RollingRestart for this machine, and calls change while its member is stopped.
+func (m *Machine) RestartAsPrinted(change func()) {
+	m.site.T.Helper()
+	m.site.Set("MEMBER", m.Name())
+	commands := m.site.Commands(RollingRestart)
+	start, health := commands[len(commands)-2], commands[len(commands)-1]
+
+	m.Run(commands[:len(commands)-2]...)
+	change()
+	m.Run(start)
+	m.Repeat(health)
+}
+
 // Inspect runs the commands of a diagnostic section and returns their output. The commands may fail because
 // of the fault. The output must contain each of texts, which are the strings that the runbook tells the
 // reader to look for.

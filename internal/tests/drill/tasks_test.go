@@ -12,11 +12,11 @@ import (
 )
 
 const (
-	rollingRestart = "tasks#restart-one-member-at-a-time"
-	grow           = "tasks#grow-from-one-member-to-three"
-	newAddress     = "tasks#a-member-has-a-new-address"
-	v2Data         = "tasks#v2-api-data"
-	lostPassword   = "tasks#the-root-password-is-lost"
+	upgrade      = "tasks#upgrade"
+	grow         = "tasks#grow-from-one-member-to-three"
+	newAddress   = "tasks#a-member-has-a-new-address"
+	v2Data       = "tasks#v2-api-data"
+	lostPassword = "tasks#the-root-password-is-lost"
 )
 
 var taskDrills = []Drill{{
@@ -83,10 +83,10 @@ var taskDrills = []Drill{{
 	},
 }, {
 	Name:         "task: v2 data keep 3.6 from starting",
-	Follows:      []string{rollingRestart, v2Data},
+	Follows:      []string{RollingRestart, v2Data, upgrade},
 	OnlyReleases: []string{"3.5"},
 	Run: func(s *Site) {
-		m3, steps := s.Machine(3), s.Blocks(v2Data)
+		m3, steps, checkV2 := s.Machine(3), s.Blocks(v2Data), s.Blocks(upgrade)[0][0]
 		roll(s, "--enable-v2", "--snapshot-count=5")
 		m3.Run("ETCDCTL_API=2 etcdctl set /coreos.com/network/config {}", "for i in $(seq 8); do etcdctl del /none; done")
 		m3.Run(steps[0]...)
@@ -94,17 +94,24 @@ var taskDrills = []Drill{{
 		// Deleting the keys is not enough.
 		unconfigure(m3)
 		m3.Run("systemctl stop etcd")
-		s.RequireOutput(m3.RunExpectingFailure(steps[2][1]), "detected custom")
+		s.RequireOutput(m3.RunExpectingFailure(checkV2), "detected custom")
 		refusesToStart(m3, "3.6", "illegal v2store content")
+		m3.Run("systemctl start etcd")
 
-		for _, m := range []*Machine{m3, s.Machine(1), s.Machine(2)} {
+		for _, m := range s.Machines() {
 			unconfigure(m)
-			m.Configure("--snapshot-count=1")
-			m.Run(steps[1]...)
-			unconfigure(m)
-			s.RequireOutput(m.Run(steps[2]...), "No custom content found")
+			restart(m, "--snapshot-count=1")
 		}
-		install(s, "3.6", s.Machines())
+		m3.Run(steps[1]...)
+
+		for _, m := range s.Machines() {
+			unconfigure(m)
+			m.RestartAsPrinted(func() {
+				s.RequireOutput(m.Run(checkV2), "No custom content found")
+				etcdtest.OK(s.T, m.SetBinary(etcdtest.Binary(s.T, "3.6")))
+			})
+		}
+		m3.Run(s.Blocks(upgrade)[1]...)
 		s.AwaitRecovery(3)
 	},
 }, {
@@ -148,18 +155,18 @@ var taskDrills = []Drill{{
 	},
 }, {
 	Name:         "task: upgrade, with a rollback",
-	Follows:      []string{rollingRestart, "tasks#upgrade"},
+	Follows:      []string{RollingRestart},
 	OnlyReleases: []string{"3.5"},
 	Run: func(s *Site) {
 		install(s, "3.6", s.Machines()[:2])
-		s.Machine(1).Inspect("tasks#upgrade", " 3.5.", " 3.6.")
+		s.RequireOutput(s.Machine(1).Run("etcdctl endpoint status --cluster -w table"), " 3.5.", " 3.6.")
 		install(s, "3.5", s.Machines()[:2])
 		install(s, "3.6", s.Machines())
 		s.AwaitRecovery(3)
 	},
 }, {
 	Name:         "task: downgrade",
-	Follows:      []string{rollingRestart, "tasks#roll-back-an-upgrade"},
+	Follows:      []string{RollingRestart, "tasks#roll-back-an-upgrade"},
 	OnlyReleases: []string{"3.6"},
 	Run: func(s *Site) {
 		// For some seconds after the first start, the data has the older format, and the command says to try again.
@@ -169,7 +176,7 @@ var taskDrills = []Drill{{
 	},
 }, {
 	Name:    "task: turn on TLS for peers",
-	Follows: []string{rollingRestart, newAddress},
+	Follows: []string{RollingRestart, newAddress},
 	Run: func(s *Site) {
 		ca, pair := authority(s, "peers")
 		roll(s, "--peer-cert-file="+pair.CertFile, "--peer-key-file="+pair.KeyFile, "--peer-trusted-ca-file="+ca, "--peer-client-cert-auth")
@@ -183,7 +190,7 @@ var taskDrills = []Drill{{
 	},
 }, {
 	Name:    "task: turn on TLS for clients",
-	Follows: []string{rollingRestart},
+	Follows: []string{RollingRestart},
 	Run: func(s *Site) {
 		ca, pair := authority(s, "clients")
 		var urls []string
@@ -203,7 +210,7 @@ var taskDrills = []Drill{{
 	},
 }, {
 	Name:    "task: replace the certificate authority",
-	Follows: []string{rollingRestart, "tasks#replace-the-certificate-authority"},
+	Follows: []string{RollingRestart, "tasks#replace-the-certificate-authority"},
 	Options: etcdtest.Options{TLS: secured.TLS},
 	Run: func(s *Site) {
 		m1, both := s.Machine(1), filepath.Join(s.Dir, "both-ca.crt")
@@ -268,12 +275,7 @@ var taskDrills = []Drill{{
 }}
 
 // restart restarts a member with these additional flags, and waits until all are healthy.
-func restart(m *Machine, flags ...string) {
-	commands := m.site.Commands(rollingRestart)
-	m.Configure(flags...)
-	m.Run(commands[:2]...)
-	m.Repeat(commands[2])
-}
+func restart(m *Machine, flags ...string) { m.RestartAsPrinted(func() { m.Configure(flags...) }) }
 
 // roll restarts one member after the other with these additional flags.
 func roll(s *Site, flags ...string) {

@@ -50,13 +50,7 @@ func silences(t *testing.T, link string, alert labelSet) bool {
 	etcdtest.OK(t, err)
 	all, err := parse.Matchers(filter)
 	etcdtest.OK(t, err)
-
-	for _, m := range all {
-		if !m.Matches(alert[m.Name]) {
-			return false
-		}
-	}
-	return true
+	return matchAll(all, alert)
 }
 
 func TestSilenceLinkMatchesOnlyNotifiedAlerts(t *testing.T) {
