@@ -99,7 +99,9 @@ func TestRecordFaultScenarios(t *testing.T) {
 					etcdtest.OK(t, err)
 					writeCompressed(t, file, text, gzip.BestSpeed)
 				}
-				writeCompressed(t, s.recordingFile(load), condense(t, file), gzip.BestCompression)
+				var all scrapes
+				etcdtest.OK(t, json.Unmarshal(readCompressed(t, file), &all))
+				writeCompressed(t, s.recordingFile(load), all.condense(t), gzip.BestCompression)
 				if readRecording(t, s.recordingFile(load)).disturbed() {
 					t.Logf("the machine was too busy: delete %s, and record fewer faults at a time", file)
 				}
@@ -132,7 +134,7 @@ func (s *scenario) record(t *testing.T, load string) scrapes {
 		r.keepBusy()
 	}
 
-	rec := r.startRecorder()
+	rec := r.startRecorder(scrapeEvery)
 	var healthy, faulty int
 	if !s.noQuiet {
 		healthy = rec.await(steady + 1)
@@ -196,12 +198,19 @@ type recorder struct {
 	rounds  [][]scrape
 }
 
-func (r *rig) startRecorder() *recorder {
+func (r *rig) startRecorder(every time.Duration) *recorder {
 	rec := &recorder{
-		rig: r, start: time.Now().Add(scrapeEvery),
+		rig: r, start: time.Now().Add(every),
 		client: &http.Client{Transport: &http.Transport{TLSClientConfig: r.TLSConfig(), DisableCompression: true}},
 	}
-	r.repeat(scrapeEvery, func(ctx context.Context, _ int) {
+	var busy sync.Mutex
+	r.repeat(every, func(ctx context.Context, _ int) {
+		// A round that waited for a slow one would use up its timeout, and record targets as down.
+		if !busy.TryLock() {
+			return
+		}
+		defer busy.Unlock()
+
 		rec.mu.Lock()
 		defer rec.mu.Unlock()
 

@@ -3,7 +3,6 @@ package faulttest
 import (
 	"bytes"
 	"compress/gzip"
-	"encoding/json"
 	"flag"
 	"fmt"
 	"io"
@@ -75,12 +74,9 @@ func TestRecordingsContainAllMetricsUsedByRules(t *testing.T) {
 	}
 }
 
-// condense turns a file of scrapes into a recording.
-func condense(t *testing.T, file string) []byte {
+// condense turns scrapes into a recording.
+func (all scrapes) condense(t *testing.T) []byte {
 	t.Helper()
-	var all scrapes
-	etcdtest.OK(t, json.Unmarshal(readCompressed(t, file), &all))
-
 	wanted, series := metricsOfRules(t), map[string][]float64{}
 	for i, round := range all.Rounds {
 		for _, s := range round {

@@ -2,6 +2,7 @@ package faulttest
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"maps"
 	"os"
@@ -14,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/tests/drill"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
@@ -37,7 +39,7 @@ func withExporter(m *testing.M) int {
 	if err != nil {
 		panic(err)
 	}
-	defer func() { _ = os.RemoveAll(dir) }()
+	defer func() { _ = errors.Join(os.RemoveAll(dir), drill.Cleanup()) }()
 	if os.Getenv("ETCD_MONITOR_FAULTS") == "" { // the quick ones run all at once
 		_ = flag.Lookup("test.parallel").Value.Set("7")
 	}

@@ -17,6 +17,17 @@ type run struct {
 // pauses are the numbers of scrapes to insert, by the round whose steady state they continue.
 type pauses map[int]int
 
+// scrapesUpTo returns how many scrapes follow the first, up to a round and its pause.
+func (p pauses) scrapesUpTo(round int) int {
+	n := round
+	for paused, scrapes := range p {
+		if paused <= round {
+			n += scrapes
+		}
+	}
+	return n
+}
+
 // positions are the metrics that say how far a member has come. Unlike counters, they survive a restart,
 // and a member that was behind catches up with the others.
 var positions = [][]string{

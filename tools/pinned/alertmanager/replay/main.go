@@ -74,6 +74,13 @@ func replay(t *testing.T) {
 			}
 		})
 	}
+	for _, c := range readCommands(t) {
+		time.AfterFunc(time.Until(c.At), func() {
+			if err := submit(t.Context(), c.Matchers, c.Lasts, silences); err != nil {
+				t.Error(err)
+			}
+		})
+	}
 
 	for i, p := range posts {
 		// Each post is a little later, so that none races with a timer that an earlier one has set.

@@ -21,6 +21,7 @@ import (
 )
 
 var presses = flag.String("presses", "[]", "when somebody presses Silence, as a JSON list of the type press")
+var typed = flag.String("silences", "[]", "the silences that somebody adds with amtool, as a JSON list of the type command")
 
 // silenceLasts is what Alertmanager's form suggests.
 const silenceLasts = 2 * time.Hour
@@ -37,6 +38,18 @@ type pressed struct {
 	At       time.Time
 	Matchers string
 	Shown    template.Alerts
+}
+
+// command is one call of amtool silence add.
+type command struct {
+	At       time.Time
+	Lasts    time.Duration
+	Matchers string
+}
+
+func readCommands(t *testing.T) (all []command) {
+	check(t, json.Unmarshal([]byte(*typed), &all))
+	return all
 }
 
 func readPresses(t *testing.T) (all []press) {
@@ -72,7 +85,7 @@ func (p press) silence(ctx context.Context, box *inbox, silences *silence.Silenc
 		return err
 	}
 	m.Silences = append(m.Silences, form)
-	return submit(ctx, form.Matchers, silences)
+	return submit(ctx, form.Matchers, silenceLasts, silences)
 }
 
 // form follows the link in one of our messages. Other messages lead to Alertmanager's page, where the
@@ -96,7 +109,7 @@ func (p press) form(box *inbox, m *message) (pressed, error) {
 	return pressed{At: p.At, Matchers: filter, Shown: m.Alerts}, err
 }
 
-func submit(ctx context.Context, filter string, silences *silence.Silences) error {
+func submit(ctx context.Context, filter string, lasts time.Duration, silences *silence.Silences) error {
 	matchers, err := parse.Matchers(filter)
 	if err != nil {
 		return fmt.Errorf("silence %s: %w", filter, err)
@@ -111,6 +124,6 @@ func submit(ctx context.Context, filter string, silences *silence.Silences) erro
 		set.Matchers = append(set.Matchers, &silencepb.Matcher{Type: types[m.Type], Name: m.Name, Pattern: m.Value})
 	}
 	return silences.Set(ctx, &silencepb.Silence{
-		MatcherSets: []*silencepb.MatcherSet{set}, EndsAt: timestamppb.New(time.Now().Add(silenceLasts)),
+		MatcherSets: []*silencepb.MatcherSet{set}, EndsAt: timestamppb.New(time.Now().Add(lasts)),
 	})
 }
