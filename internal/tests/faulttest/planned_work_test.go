@@ -24,7 +24,7 @@ import (
 const (
 	upgrade = "tasks#upgrade"
 	// haste is how much faster than usual the exporter measures and is scraped. The replay has the usual pace, so
-	// an election lasts that much longer in it.
+	// an election lasts that much longer in it. Members measure their round trips too rarely for that pace.
 	haste = 5
 )
 
@@ -54,7 +54,7 @@ func TestPlannedWorkSendsNothing(t *testing.T) {
 			fires []string
 		}{
 			{fires: []string{"EtcdMemberRestarting", "EtcdServerRestarting", "EtcdLeaderFlapping", "EtcdServerLeaderFlapping"}},
-			{away: 15 * time.Minute, variant: variant{direct: true, vanishing: true}, fires: []string{"EtcdNoFaultTolerance", "EtcdServerMemberMissing"}},
+			{away: 15 * time.Minute, variant: variant{direct: true, vanishing: true}, fires: []string{"EtcdNoFaultTolerance"}},
 			{away: 100 * time.Minute, variant: variant{direct: true}, fires: []string{"EtcdMemberDown", "EtcdServerMemberDown"}},
 		} {
 			fired, sent := w.replay(c.variant, c.away)
