@@ -118,7 +118,7 @@ func textsForUsers(t *testing.T) map[string]string {
 // matchersOf parses the arguments of amtool silence add.
 func matchersOf(t *testing.T, arguments string) (all labels.Matchers) {
 	t.Helper()
-	for _, word := range strings.Fields(arguments) {
+	for word := range strings.FieldsSeq(arguments) {
 		if strings.HasPrefix(word, "-") || !strings.ContainsAny(word, "=~") {
 			continue
 		}
