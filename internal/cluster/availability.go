@@ -37,20 +37,29 @@ type Period struct {
 
 // Availability returns what the round shows.
 func (v *Verdict) Availability() Availability {
-	reportsLeader := func(has bool) bool {
-		return slices.ContainsFunc(v.Members, func(m Member) bool { return m.HasLeader == Known(has) })
-	}
-	leaderless := reportsLeader(false) && !reportsLeader(true)
-
 	switch {
 	case IsTrue(v.HasQuorum):
 		return v.availabilityWithQuorum()
-	case IsFalse(v.HasQuorum), v.QuorumUnknown == UnknownAuth && leaderless:
+	case IsFalse(v.HasQuorum), v.QuorumUnknown == UnknownAuth && v.leaderless:
 		return NoQuorum
 	case v.QuorumUnknown == UnknownNoAnswer && !v.Up:
 		return Unreachable
 	}
 	return Unobserved
+}
+
+// noneHasLeader reports whether a member says that it has no leader, and no response suggests otherwise. etcd refuses
+// a read only after a quorum has confirmed it.
+func (v *Verdict) noneHasLeader(answers []Answer) bool {
+	reportsLeader := func(has bool) bool {
+		return slices.ContainsFunc(v.Members, func(m Member) bool { return m.HasLeader == Known(has) })
+	}
+	refusesRead := func(a Answer) bool {
+		return a.Status == nil && a.Read.Failure.Reason.isAuthError() && !a.Read.Failure.Unanswered()
+	}
+
+	reportsNone := reportsLeader(false) || slices.ContainsFunc(answers, func(a Answer) bool { return a.Leaderless })
+	return reportsNone && !reportsLeader(true) && !slices.ContainsFunc(answers, refusesRead)
 }
 
 // availabilityWithQuorum needs the alarms. They are part of Status, which some releases show only to root.

@@ -37,6 +37,7 @@ func Judge(o Observation) Verdict {
 	v.takeOwnNames(o, r)
 	v.Members = assignLabels(v.Members, r.names)
 	v.determineLeader(o, main)
+	v.leaderless = v.noneHasLeader(o.Answers)
 	v.detectPartitions(r)
 	v.computeLags()
 	v.collectAlarms(o.Answers)

@@ -72,10 +72,17 @@ type Answer struct {
 	// NotServing is true if etcd responded at a member's last address, but did not serve the read. Such an
 	// answer has neither a Status nor a StatusFailure.
 	NotServing bool
+	// Leaderless is true if etcd refuses to return its Status, but has said that it has no leader.
+	Leaderless bool
 	Read       Read
 	// ListFailure is the error from the MemberList RPC. It is nil if the RPC succeeded or was not
 	// sent to this endpoint.
 	ListFailure *Failure
+}
+
+// AwaitsQuorumWithoutLogin reports whether etcd has refused Status for lack of a login, but left the read unanswered.
+func (a Answer) AwaitsQuorumWithoutLogin() bool {
+	return a.StatusFailure != nil && a.StatusFailure.Reason.isAuthError() && a.Read.Outcome == ReadFailed && a.Read.Failure.Unanswered()
 }
 
 // Identity returns the member that responded, or the zero value if none did. If there is no Status

@@ -23,8 +23,8 @@ var roundsByName = map[string]Verdict{
 	"dead":     {QuorumUnknown: UnknownNoAnswer},
 	"tls":      {QuorumUnknown: UnknownTLS},
 	"short":    {QuorumUnknown: UnknownDeadlineTooShort, Took: time.Second},
-	"refused":  {Up: true, QuorumUnknown: UnknownAuth, Members: []Member{{HasLeader: Known(true)}, {HasLeader: Known(false)}}},
-	"headless": {Up: true, QuorumUnknown: UnknownAuth, Members: []Member{{}, {HasLeader: Known(false)}}},
+	"refused":  {Up: true, QuorumUnknown: UnknownAuth},
+	"headless": {Up: true, QuorumUnknown: UnknownAuth, leaderless: true},
 }
 
 // replayTimeline plays steps such as "10:lost", and describes the result. "read" is a probe that confirms the quorum,

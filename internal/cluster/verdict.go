@@ -16,6 +16,7 @@ type Verdict struct {
 	HasQuorum      Opt[bool]
 	QuorumUnknown  Unknown
 	quorumInferred bool      // see QuorumIsInferred
+	leaderless     bool      // members respond, and each that tells says that it has no leader
 	confirmedAt    time.Time // see Moment
 	HasLeader      Opt[bool] // same as HasQuorum, because a linearizable read needs a leader
 	// Leader is the leader and term confirmed by a linearizable read. If there are several, the

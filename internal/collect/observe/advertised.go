@@ -110,3 +110,18 @@ func (o *Observer) reachable(ctx context.Context, a Advertised) (bool, cluster.R
 	}
 	return true, ""
 }
+
+// checkIdentity turns the answer into a failure if the wrong member responded at an advertised
+// address. It also sets Balanced if Status and the read came from different members.
+func checkIdentity(a *cluster.Answer) {
+	id := a.Identity()
+	if from := a.Read.From; from.Member != 0 && from != id {
+		a.Balanced = true
+	}
+	if a.Wanted == 0 || id.Member == 0 || id.Member == a.Wanted {
+		return
+	}
+	f := cluster.Failure{Reason: cluster.ReasonWrongMember, Text: "member " + id.Member.String() + " of cluster " + id.Cluster.String() + " responded at this address"}
+	a.Status, a.StatusFailure = nil, &f
+	a.Read = cluster.Read{Outcome: cluster.ReadFailed, Failure: f}
+}

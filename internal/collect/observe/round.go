@@ -109,6 +109,7 @@ func (r *round) run(ctx context.Context) {
 	defer detach()
 
 	r.firstPass(ctx)
+	r.askForLeaders(ctx)
 	r.followUp(ctx)
 	r.fetchPartLists(ctx)
 	if endpoints := cluster.EndpointsToRecheck(r.observation()); endpoints != nil {
@@ -257,21 +258,6 @@ func (r *round) send(ctx context.Context, q *query) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	checkIdentity(&q.answer)
-}
-
-// checkIdentity turns the answer into a failure if the wrong member responded at an advertised
-// address. It also sets Balanced if Status and the read came from different members.
-func checkIdentity(a *cluster.Answer) {
-	id := a.Identity()
-	if from := a.Read.From; from.Member != 0 && from != id {
-		a.Balanced = true
-	}
-	if a.Wanted == 0 || id.Member == 0 || id.Member == a.Wanted {
-		return
-	}
-	f := cluster.Failure{Reason: cluster.ReasonWrongMember, Text: "member " + id.Member.String() + " of cluster " + id.Cluster.String() + " responded at this address"}
-	a.Status, a.StatusFailure = nil, &f
-	a.Read = cluster.Read{Outcome: cluster.ReadFailed, Failure: f}
 }
 
 // observation returns the responses so far. A pending call is reported as a timeout, with the time

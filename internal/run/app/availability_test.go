@@ -249,3 +249,31 @@ func (s *scraped) wantOneOutage(a listedAvailability) {
 		}
 	}
 }
+
+// A refused login hides the cluster's state, but not the members' word that they have no leader.
+func TestRefusedLoginIsUnobservedUnlessMembersHaveNoLeader(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	e := etcdtest.New(t, etcdtest.Options{Proxied: true, LogLevel: "error"})
+	etcdtest.OK(t, e.EnableAuth(t.Context(), etcdtest.Auth{RootPassword: "secret"}))
+
+	began := time.Now()
+	often := func(o *Options) { o.Watch.HealthInterval = time.Second }
+	anonymous := start(t, e.Endpoints(), often)
+	mistaken := start(t, e.Endpoints(), often, func(o *Options) { o.Clusters[0].Auth = config.Auth{Username: "root", Password: "wrong"} })
+
+	leader, err := e.WaitLeader(t.Context())
+	etcdtest.OK(t, err)
+	etcdtest.OK(t, e.Isolate((leader+1)%3, etcdtest.Blackhole))
+	letPass(t, 15*time.Second) // several rounds
+	for _, s := range []*scraped{anonymous, mistaken} {
+		if a := s.availabilitySince(began); a.Ratio != 0 || len(a.Outages) > 0 || a.Unobserved < 5 {
+			t.Errorf("with one member cut off: %+v", a)
+		}
+	}
+
+	etcdtest.OK(t, e.Member((leader+2)%3).Kill())
+	for _, s := range []*scraped{anonymous, mistaken} {
+		etcdtest.Eventually(t, 3*time.Minute, "an outage", func() bool { return len(s.availabilitySince(began).Outages) > 0 })
+	}
+}
