@@ -47,7 +47,7 @@ func (m Manifest) validate() error {
 // would be too large. The names omit their common prefix. The list is fixed, because moving a group resets
 // the state of its alerts. The chart's prometheusrule.yaml contains the same list.
 var additionalGroups = []string{
-	"backups", "benchmark", "causes", "duties", "growth", "input", "keys", "latency-bounds",
+	"availability", "backups", "benchmark", "causes", "duties", "growth", "input", "keys", "latency-bounds",
 	"members", "namesakes", "raft", "resources", "restarts", "returns", "thresholds", "writes",
 }
 
@@ -58,7 +58,7 @@ const maxAppliedSize = 262_000
 
 // maxUndividedSize is the size above which the exporter's rules become two objects. It leaves room for the user's
 // changes.
-const maxUndividedSize = 248_400
+const maxUndividedSize = 252_000
 
 // Render returns a rule file as a PrometheusRule object, or as several if one would be too large for kubectl apply.
 func (m Manifest) Render(files fs.FS, name string, o Options) ([]byte, error) {

@@ -65,8 +65,9 @@ func TestRecordingsContainAllMetricsUsedByRules(t *testing.T) {
 	text, err := os.ReadFile(metricsFile)
 	etcdtest.OK(t, err)
 
-	// No recorded fault involves a namesake or many leases.
-	kept := append(strings.Fields(string(text)), "etcd_monitor_cluster_identity", "etcd_monitor_cluster_leases")
+	// No recorded fault involves a namesake or many leases, and no alert reads the availability.
+	kept := append(strings.Fields(string(text)), "etcd_monitor_cluster_identity", "etcd_monitor_cluster_leases",
+		"etcd_monitor_cluster_availability_seconds_total")
 	for _, name := range metricsOfRules(t) {
 		if !slices.Contains(kept, name) {
 			t.Errorf("%s was not kept: run make faults-record", name)
