@@ -38,8 +38,8 @@ func followLinks(t *testing.T, r replay, all map[string]*grafanatest.Dashboard) 
 		}
 	})
 
-	if len(followed) != 5 {
-		t.Errorf("the panels with links are %v, want four tables and a timeline", followed)
+	if len(followed) != 6 {
+		t.Errorf("the panels with links are %v, want five tables and a timeline", followed)
 	}
 }
 

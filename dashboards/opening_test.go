@@ -74,6 +74,9 @@ func TestExpandedRowsHaveDataForHealthyCluster(t *testing.T) {
 		return selected && !optional || s.Labels["alertname"] == "EtcdMonitorWatchdog"
 	})
 	recorded.addAPIServer(healthy)
+	for _, cluster := range inUse { // The recording is older than this series.
+		recorded.Series = append(recorded.Series, recordedSeries{Labels: map[string]string{"__name__": availabilitySeries, "cluster": cluster}, Values: held("1")})
+	}
 	r := recorded.replay(t)
 	beforeFault := replay{Prometheus: r.Prometheus, end: r.end.Add(5*step - span)}
 

@@ -213,7 +213,8 @@ func leftovers(p grafanatest.RenderedPanel) (wrong []string) {
 	for _, row := range p.Rows {
 		c := row[len(row)-1]
 		gone := strings.Contains(c.Name, healthy) || strings.Contains(c.Name, "node-1.")
-		if gone && c.Text != "" && !saysUnknown(c) && !strings.HasSuffix(p.Title, "(1h)") {
+		ofThePast := strings.HasSuffix(p.Title, "(1h)") || p.Title == "Availability"
+		if gone && c.Text != "" && !saysUnknown(c) && !ofThePast {
 			wrong = append(wrong, fmt.Sprintf("%s is still %q", c.Name, c.Text))
 		}
 	}

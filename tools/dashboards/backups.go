@@ -32,6 +32,6 @@ func backupsTable() *panel {
 		column{title: "Size", query: of("etcd_monitor_snapshot_last_size_bytes"), unit: "bytes"},
 		test,
 		column{title: "Tested backup age", query: "time() - " + newestTested, unit: "dtdurations"},
-		column{title: "Count", query: number, noDecimals: true},
+		column{title: "Count", query: number, decimals: new(0)},
 	).sortBy("Cluster").linkRunbooks("EtcdSnapshotTooOld", "EtcdSnapshotNeverTaken", "EtcdSnapshotUnproven")
 }

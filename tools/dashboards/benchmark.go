@@ -117,7 +117,7 @@ func runTable() *panel {
 		latency("p99", "etcd_monitor_benchmark_latency_p99_seconds"),
 		latency("Max", "etcd_monitor_benchmark_latency_max_seconds"),
 		column{title: "Successful ops", query: lastRunValue(perRun, "etcd_monitor_benchmark_operations", `result="success"`), unit: "short", width: 110},
-		column{title: "Failed ops", query: failures, noDecimals: true, steps: thresholdSteps("green", 1, "red"), width: 80},
+		column{title: "Failed ops", query: failures, decimals: new(0), steps: thresholdSteps("green", 1, "red"), width: 80},
 		column{title: "Ended", query: pushedValue(perRun, "etcd_monitor_benchmark_last_run_timestamp_seconds") + " * 1000", unit: "dateTimeFromNow", width: 140},
 	).size(24, 6).sortBy("Cluster").noDataHint(noBenchmarkHint)
 }

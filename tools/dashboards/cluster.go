@@ -74,7 +74,7 @@ func memberTable() *panel {
 		column{title: "DB size", query: m.gauge(perMember, "etcd_monitor_member_db_size_bytes"), unit: "bytes", width: 100},
 		column{title: "Quota used", query: m.quotaUsedRatio(), unit: "percentunit", width: 100},
 		column{title: "Space", query: m.quotaSeverity(), mappings: spaceMappings, width: 90},
-		column{title: "Raft lag", query: m.gauge(perMember, "etcd_monitor_member_raft_lag_entries"), noDecimals: true, width: 110},
+		column{title: "Raft lag", query: m.gauge(perMember, "etcd_monitor_member_raft_lag_entries"), decimals: new(0), width: 110},
 		column{title: "Alarms", query: m.alarms(perMember), steps: thresholdSteps("green", 1, "red"), width: 75},
 		column{title: "Started", query: m.gauge(perMember, "etcd_monitor_member_start_time_seconds") + " * 1000", unit: "dateTimeFromNow", width: 140},
 	).size(24, 7).sortBy("Member")

@@ -71,7 +71,7 @@ func fleetTable() *panel {
 		column{title: "Quota used", query: aggregate("max", perCluster, c.quotaUsedRatio()), unit: "percentunit", width: 100},
 		column{title: "Space", query: space + " > 0\nor " + space + " and " + complete, mappings: spaceMappings, width: 90},
 		column{title: "Time to quota", query: timeToQuota(), mappings: timeToQuotaMappings, steps: thresholdSteps("orange", quotaForecastSeconds, "text"), unit: "dtdurations", width: 140},
-		column{title: "Leader changes (1h)", query: leaderChanges() + " and " + up, noDecimals: true, width: 120},
+		column{title: "Leader changes (1h)", query: leaderChanges() + " and " + up, decimals: new(0), width: 120},
 		column{title: "Cert expires in", query: ends, unit: "dtdurations", width: 140},
 		column{title: "Alerts", query: alerts, steps: thresholdSteps("green", 1, "orange"), width: 70},
 	).size(24, 8).sortBy("Fault tolerance")
@@ -85,13 +85,14 @@ func fleetTrendPanels() []*panel {
 		graph("Fault tolerance", "How many more voting members can fail without losing the quorum. At 0, the next failure causes an outage. -1 means that the quorum is lost.",
 			rangeQuery("{{cluster}}", "clamp_min("+c.gauge(perCluster, "etcd_monitor_cluster_failure_tolerance")+", -1)")).unit("short").
 			custom("lineInterpolation", "stepAfter").linkRunbooks("EtcdNoFaultTolerance").size(24, 8).inDetailsRow(),
+		availabilityTable(),
 		graph("Read latency p99 (slowest member)", "Latency of linearizable read probes on the slowest member of each cluster. Dashed line: the strictest alert threshold of the selected clusters.",
 			rangeQuery("{{cluster}}", slowestRead(rateInterval))).unit("s").logarithmic().thresholdLines(thresholdQuery("max_latency_seconds")).
 			combinesMembers(c, statusMetric).linkRunbooks("EtcdProbeLatencyHigh").size(12, 8),
 		graph("Quota used (fullest member)", "At 100%, etcd raises NOSPACE and rejects writes. Dashed lines: the alert thresholds.",
 			rangeQuery("{{cluster}}", aggregate("max", perCluster, c.quotaUsedRatio()))).unit("percentunit").
 			thresholdLines(quotaWarningThreshold(), thresholdQuery("db_quota_ratio_critical")).
-			combinesMembers(c, statusMetric).linkRunbooks("EtcdDatabaseNearQuota").size(12, 8),
+			combinesMembers(c, statusMetric).linkRunbooks("EtcdDatabaseNearQuota").size(24, 8).inDetailsRow(),
 	}
 }
 

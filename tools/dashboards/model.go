@@ -95,6 +95,7 @@ type panel struct {
 	GridPos         gridPos          `json:"gridPos"`
 	Datasource      *datasourceRef   `json:"datasource,omitempty"`
 	Targets         []target         `json:"targets,omitempty"`
+	MaxDataPoints   int              `json:"maxDataPoints,omitempty"`
 	FieldConfig     *fieldConfig     `json:"fieldConfig,omitempty"`
 	Options         map[string]any   `json:"options,omitempty"`
 	Transformations []transformation `json:"transformations,omitempty"`

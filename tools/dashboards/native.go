@@ -110,7 +110,7 @@ func nativeTable() *panel {
 		column{title: "Version", query: version, label: "server_version", width: 90},
 		column{title: "DB size", query: dedupeByMember(instanceScope.selector("etcd_mvcc_db_total_size_in_bytes")), unit: "bytes", width: 100},
 		column{title: "Quota used", query: dedupeByMember(nativeQuotaUsedRatio()), unit: "percentunit", steps: thresholdSteps("green", 0.8, "orange", 0.95, "red"), width: 100},
-		column{title: "Apply lag", query: dedupeByMember(unappliedProposals()), noDecimals: true, width: 90},
+		column{title: "Apply lag", query: dedupeByMember(unappliedProposals()), decimals: new(0), width: 90},
 		column{title: "Started", query: dedupeByMember(instanceScope.selector("process_start_time_seconds")) + " * 1000", unit: "dateTimeFromNow", width: 140},
 	).size(24, 7).sortBy("Instance")
 }

@@ -4,7 +4,7 @@ package main
 func overviewTiles() []*panel {
 	c := clusterScope
 	leaderless := c.gauge(perCluster, "etcd_monitor_cluster_has_leader") + " == 0"
-	tiles := []*panel{
+	return []*panel{
 		stat("Quorum", "Whether the cluster has a quorum, confirmed by a linearizable read. If this is unknown, the Members row shows why.",
 			instantQuery("{{cluster}}", quorumQuery())).valueMappings(quorumMappings).linkRunbooks("EtcdQuorumLost").id(2),
 		stat("Split brain", "Whether the cluster has split in two: its endpoints report different cluster IDs, or two leaders were confirmed twice in a row.",
@@ -19,12 +19,8 @@ func overviewTiles() []*panel {
 		stat("Fault tolerance", "How many more voting members can fail without losing the quorum. At 0, the next failure causes an outage.",
 			instantQuery("{{cluster}}", orNaNPerCluster(faultTolerance()))).valueMappings(toleranceMappings).
 			colors("red", 0, "orange", 1, "green").linkRunbooks("EtcdNoFaultTolerance").id(5),
+		availabilityTile().size(6, 4).id(57),
 	}
-
-	for _, tile := range tiles {
-		tile.size(4, 4)
-	}
-	return tiles
 }
 
 // readLatencyTile returns the stat panel for p99 read latency. It uses one query per colour, because each

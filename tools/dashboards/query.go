@@ -56,7 +56,7 @@ func aggregate(how, by, query string) string { return fmt.Sprintf("%s by (%s) (%
 func (s scope) quantile(q, by, metric string, matchers ...string) string {
 	classic := aggregate("sum", by+", le", "rate("+s.selector(metric+"_bucket", matchers...)+"[$__rate_interval])")
 	native := aggregate("sum", by, "rate("+s.selector(metric, matchers...)+"[$__rate_interval])")
-	return fmt.Sprintf("histogram_quantile(%s, %s)\nor\nhistogram_quantile(%s, %s)", q, classic, q, native)
+	return fmt.Sprintf("histogram_quantile(%s, %s)\nor histogram_quantile(%s, %s)", q, classic, q, native)
 }
 
 // Graphs calculate rates over rateInterval. Single values use alertWindow, so that they do not depend on the
@@ -71,7 +71,7 @@ func (s scope) probeQuantile(q, op, window string) string {
 	}
 
 	classic, native := aggregate("sum", perMember+", le", rate("_bucket")), aggregate("sum", perMember, rate(""))
-	return fmt.Sprintf("histogram_quantile(%[1]s, %[2]s) >= 0\nor\nhistogram_quantile(%[1]s, %[3]s)", q, classic, native)
+	return fmt.Sprintf("histogram_quantile(%[1]s, %[2]s) >= 0\nor histogram_quantile(%[1]s, %[3]s)", q, classic, native)
 }
 
 func jobAsCluster(query string) string {
@@ -133,8 +133,8 @@ func (s scope) unaryRequests(by string, matchers ...string) string {
 		return s.perSecond("etcd_monitor_member_grpc_requests_total", append([]string{label + `=~"etcdserverpb[.].+"`, unaryMethods}, matchers...)...)
 	}
 	// The target's own service label may be all that distinguishes two scrapes of one exporter.
-	distinct := "label_join(" + rate("exported_service") + `, "was", "", "service")`
-	renamed := "label_replace(" + distinct + `, "service", "$1", "exported_service", "(.+)")`
+	distinct := "label_join(" + rate("exported_service") + ", 'was', '', 'service')"
+	renamed := "label_replace(" + distinct + ", 'service', '$1', 'exported_service', '(.+)')"
 
 	return aggregate("sum", by, aggregate("max", "cluster, member, service, method, code", rate("service")+" or "+renamed))
 }

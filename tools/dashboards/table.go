@@ -5,16 +5,16 @@ import "fmt"
 // column describes one column of a table. A key column shows a label that identifies the row, and every other
 // column is filled by its own query.
 type column struct {
-	title      string
-	query      string
-	label      string // if set, the column shows this label instead of the query's value
-	width      int
-	unit       string
-	noDecimals bool
-	wrapText   bool
-	mappings   []mapping
-	steps      *thresholds // thresholds that colour the cell
-	link       *link
+	title    string
+	query    string
+	label    string // if set, the column shows this label instead of the query's value
+	width    int
+	unit     string
+	decimals *int // nil lets Grafana choose
+	wrapText bool
+	mappings []mapping
+	steps    *thresholds // thresholds that colour the cell
+	link     *link
 }
 
 // table returns a table panel with one row for each combination of the key labels. The key columns come
@@ -75,8 +75,8 @@ func (c column) properties() []property {
 		add("custom.wrapText", true)
 		add("custom.cellOptions", map[string]any{"type": "auto", "wrapText": true}) // Grafana 11 expects wrapText in cellOptions.
 	}
-	if c.noDecimals {
-		add("decimals", 0)
+	if c.decimals != nil {
+		add("decimals", *c.decimals)
 	}
 	if c.mappings != nil {
 		add("mappings", c.mappings)

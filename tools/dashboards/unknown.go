@@ -113,7 +113,7 @@ func (p *panel) markIncomplete(incomplete, all string) *panel {
 }
 
 // firstPerCluster combines queries so that each cluster gets the results of the first query that has any for it.
-func firstPerCluster(queries ...string) string { return strings.Join(queries, "\nor on (cluster)\n") }
+func firstPerCluster(queries ...string) string { return strings.Join(queries, "\nor on (cluster) ") }
 
 // orNaNPerCluster is like firstPerCluster, but adds NaN for known clusters without a result. Otherwise their tiles would
 // vanish, and one healthy cluster could appear to represent them all.

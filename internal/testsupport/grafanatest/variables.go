@@ -119,6 +119,8 @@ func (v *View) Interpolate(expr string) (string, error) {
 		switch name {
 		case "__rate_interval":
 			return fmt.Sprintf("%ds", int(v.rateInterval().Seconds()))
+		case "__interval":
+			return fmt.Sprintf("%ds", int(v.Step.Seconds()))
 		case "__range":
 			return fmt.Sprintf("%ds", int(v.To.Sub(v.From).Seconds()))
 		case "1": // a capture group in label_replace, not a variable
