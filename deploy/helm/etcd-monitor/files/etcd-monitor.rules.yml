@@ -375,6 +375,46 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNewConnectionsFailing.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
+  - name: etcd-monitor-availability
+    rules:
+      - record: etcd_monitor:observed_seconds:2m
+        expr: |-
+          group by («cluster:», subject, job, instance«keep:, LABEL») (
+            etcd_monitor_cluster_availability_seconds_total{status="available"}
+            or (etcd_monitor_cluster_identity or last_over_time(etcd_monitor_cluster_identity[1d]) == 0)
+            and on («cluster:», subject«keep:, LABEL») etcd_monitor:namesake
+          ) * on («cluster:», job, instance«keep:, LABEL») group_left () sum by («cluster:», job, instance«keep:, LABEL») (sum_over_time((
+            irate(etcd_monitor_cluster_availability_seconds_total{status!="unobserved"}[5m]) and etcd_monitor_cluster_availability_seconds_total
+          )[2m:5s])) * 5 > 0 and on («cluster:», job, instance«keep:, LABEL») irate(etcd_monitor_cluster_availability_seconds_total{status!="unobserved"}[5m]) > 0
+      - record: etcd_monitor:available_seconds:2m
+        expr: |-
+          group by («cluster:», subject, job, instance«keep:, LABEL») (etcd_monitor:observed_seconds:2m) * on («cluster:», job, instance«keep:, LABEL») group_left () sum by («cluster:», job, instance«keep:, LABEL») (sum_over_time((
+            irate(etcd_monitor_cluster_availability_seconds_total{status="available"}[5m]) and etcd_monitor_cluster_availability_seconds_total
+          )[2m:5s])) * 5
+      - record: etcd_monitor:best_availability:ratio
+        expr: |-
+          avg_over_time(max by («cluster:», subject«keep:, LABEL») (
+            group by («cluster:», subject, job, instance«keep:, LABEL») (etcd_monitor:observed_seconds:2m)
+            * on («cluster:», job, instance«keep:, LABEL») group_left () (
+              sum by («cluster:», job, instance«keep:, LABEL») (irate(etcd_monitor_cluster_availability_seconds_total{status="available"}[5m]))
+              / (sum by («cluster:», job, instance«keep:, LABEL») (irate(etcd_monitor_cluster_availability_seconds_total{status!="unobserved"}[5m])) > 0.6)
+              and on («cluster:», job, instance«keep:, LABEL») etcd_monitor_cluster_availability_seconds_total{status="available"}
+            )
+          )[2m:5s]) and on («cluster:», subject«keep:, LABEL») etcd_monitor:observed_seconds:2m
+      - record: etcd_monitor:availability:ratio
+        expr: |-
+          # Of namesakes, the worst counts.
+          min by («cluster:»«keep:, LABEL») (
+            # A confirmed quorum wins.
+            etcd_monitor:best_availability:ratio == 1
+            # An outage is measured by the exporters that saw the whole two minutes. One that has confirmed
+            # much less than another is cut off. Smaller differences come from the timing of scrapes.
+            or on («cluster:», subject«keep:, LABEL») avg by («cluster:», subject«keep:, LABEL») (
+              (etcd_monitor:available_seconds:2m > on («cluster:», subject«keep:, LABEL») group_left () max by («cluster:», subject«keep:, LABEL») (etcd_monitor:available_seconds:2m) - 15)
+              / (etcd_monitor:observed_seconds:2m > 112)
+            )
+            or on («cluster:», subject«keep:, LABEL») etcd_monitor:best_availability:ratio
+          )
   - name: etcd-monitor-partition
     rules:
       - alert: EtcdNetworkPartition
