@@ -126,7 +126,7 @@ func historyQueries(set string) []string {
 		return nil
 	}
 
-	queries := []string{memberInfo}
+	queries := []string{memberInfo, store.SecondsMetric, store.LastMetric}
 	for _, m := range store.Metrics {
 		queries = append(queries, m.Metric, strings.TrimSuffix(m.Metric, "_bucket"))
 		if m.Cluster != "" {

@@ -8,6 +8,12 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
+// The metrics from which periods are read back if the history is in Prometheus.
+const (
+	SecondsMetric = "etcd_monitor_cluster_availability_seconds_total"
+	LastMetric    = "etcd_monitor_cluster_availability_last_timestamp_seconds"
+)
+
 // minRecovery is the shortest break that separates two outages.
 const minRecovery = time.Second
 

@@ -14,9 +14,6 @@ import (
 )
 
 const (
-	secondsMetric = "etcd_monitor_cluster_availability_seconds_total"
-	lastMetric    = "etcd_monitor_cluster_availability_last_timestamp_seconds"
-
 	// periodSteps keeps the responses for a few exporters below maxResponseSize.
 	periodSteps   = 2000
 	minPeriodStep = 5 * time.Second
@@ -35,7 +32,7 @@ func (r *Reader) Periods(ctx context.Context, s store.Span) (periods []cluster.P
 	s = s.InWholeSteps(step)
 
 	server, scrapes := &compatClient{reader: r}, scrapesByExporter{}
-	for _, name := range []string{secondsMetric, lastMetric} {
+	for _, name := range []string{store.SecondsMetric, store.LastMetric} {
 		query := fmt.Sprintf("last_over_time(%s%s[%s]) > 0", name, r.naming.Selector(s.Cluster), model.Duration(step))
 		matrix, err := server.query(ctx, query, s, step)
 		if err != nil {
@@ -76,7 +73,7 @@ func (all scrapesByExporter) add(name string, matrix model.Matrix) {
 				all[exporter][v.Timestamp] = &cluster.Totals{}
 			}
 			total, value := &all[exporter][v.Timestamp][i], time.Duration(float64(v.Value)*float64(time.Second))
-			if name == secondsMetric {
+			if name == store.SecondsMetric {
 				total.Length = value
 			} else {
 				total.Last = time.Unix(0, 0).Add(value)
@@ -102,6 +99,9 @@ func extent(totals cluster.Totals) (start, end time.Time) {
 func periodsBetween(before, after cluster.Totals, oldest time.Time) []cluster.Period {
 	_, from := extent(before)
 	start, to := extent(after)
+	if to.IsZero() { // A filter has dropped the gauge.
+		return nil
+	}
 	if restarted := start.After(from.Add(-time.Millisecond)); restarted {
 		if start.Before(oldest) {
 			return nil
