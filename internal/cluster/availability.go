@@ -23,7 +23,7 @@ const (
 var Availabilities = [...]Availability{Available, CorruptAlarm, NoSpaceAlarm, Election, NoQuorum, Unreachable, Unobserved}
 
 // Unavailable reports whether a is an outage.
-func (a Availability) Unavailable() bool { return a != Available && a != Unobserved }
+func (a Availability) Unavailable() bool { return a != "" && a != Available && a != Unobserved }
 
 // LacksQuorum reports whether a is an outage that the next served read ends.
 func (a Availability) LacksQuorum() bool { return a == NoQuorum || a == Unreachable }
@@ -48,23 +48,23 @@ func (v *Verdict) Availability() Availability {
 	return Unobserved
 }
 
-// noneHasLeader reports whether a member says that it has no leader, and no response suggests otherwise. etcd refuses
-// a read only after a quorum has confirmed it.
-func (v *Verdict) noneHasLeader(answers []Answer) bool {
+// noteSignsOfQuorum records what members give away although they refuse our login. etcd refuses a read only after a
+// quorum has confirmed it.
+func (v *Verdict) noteSignsOfQuorum(answers []Answer) {
+	v.refusesRead = slices.ContainsFunc(answers, func(a Answer) bool {
+		return a.Status == nil && a.Read.Failure.Reason.isAuthError() && !a.Read.Failure.Unanswered()
+	})
+
 	reportsLeader := func(has bool) bool {
 		return slices.ContainsFunc(v.Members, func(m Member) bool { return m.HasLeader == Known(has) })
 	}
-	refusesRead := func(a Answer) bool {
-		return a.Status == nil && a.Read.Failure.Reason.isAuthError() && !a.Read.Failure.Unanswered()
-	}
-
 	reportsNone := reportsLeader(false) || slices.ContainsFunc(answers, func(a Answer) bool { return a.Leaderless })
-	return reportsNone && !reportsLeader(true) && !slices.ContainsFunc(answers, refusesRead)
+	v.leaderless = reportsNone && !reportsLeader(true) && !v.refusesRead
 }
 
 // availabilityWithQuorum needs the alarms. They are part of Status, which some releases show only to root.
 func (v *Verdict) availabilityWithQuorum() Availability {
-	if !slices.ContainsFunc(v.Members, func(m Member) bool { return m.Alarms != nil }) {
+	if !v.alarmsRead {
 		return Unobserved
 	}
 

@@ -37,7 +37,7 @@ func Judge(o Observation) Verdict {
 	v.takeOwnNames(o, r)
 	v.Members = assignLabels(v.Members, r.names)
 	v.determineLeader(o, main)
-	v.leaderless = v.noneHasLeader(o.Answers)
+	v.noteSignsOfQuorum(o.Answers)
 	v.detectPartitions(r)
 	v.computeLags()
 	v.collectAlarms(o.Answers)
@@ -252,6 +252,7 @@ func (v *Verdict) collectAlarms(answers []Answer) {
 		return
 	}
 
+	v.alarmsRead = true
 	activeAlarms := map[Alarm]bool{}
 	anyConfirmed := slices.ContainsFunc(answers, func(a Answer) bool { return v.hasMainClusterStatus(a) && a.confirmed() })
 	for _, a := range answers {

@@ -52,6 +52,13 @@ type Turn struct {
 	HasQuorum bool
 }
 
+// Clone returns a copy that shares nothing with t.
+func (t *Timeline) Clone() Timeline {
+	clone := *t
+	clone.periods = t.Periods()
+	return clone
+}
+
 // Periods returns the periods, oldest first.
 func (t *Timeline) Periods() []Period { return slices.Clone(t.periods) }
 
@@ -93,7 +100,7 @@ func (t *Timeline) Record(v *Verdict, wasWatching bool) (changed []Period, turns
 		t.Confirm(v.Start, at)
 	}
 
-	if status == Unobserved && t.mayBeTransition(at) {
+	if status == Unobserved && t.mayBeTransition(v) {
 		return nil, nil
 	}
 	if confirmed {
@@ -118,8 +125,8 @@ func (t *Timeline) Record(v *Verdict, wasWatching bool) (changed []Period, turns
 	}
 
 	t.extend(t.Current().Status, t.endOfCurrent(v))
-	if confirmed || status == NoQuorum {
-		turns = append(turns, t.turn(confirmed)...)
+	if hasQuorum := confirmed || v.QuorumUnknown == UnknownAuth && v.refusesRead; hasQuorum || status == NoQuorum {
+		turns = append(turns, t.turn(hasQuorum)...)
 	}
 	t.extend(status, at)
 
@@ -139,15 +146,16 @@ func (t *Timeline) waitedForElection(v *Verdict) bool {
 }
 
 // mayBeTransition takes note of a round that could not judge, and reports whether to wait for the next. A round
-// during which members stop or return sees a bit of both states, and must not break an outage in two.
-func (t *Timeline) mayBeTransition(at time.Time) bool {
-	if status := t.Current().Status; status == "" || status == Unobserved {
+// during which members stop or return sees a bit of both states, and must not break an outage in two. Outside an
+// outage, only a short round is passed over, because a long one may have waited for a quorum in vain.
+func (t *Timeline) mayBeTransition(v *Verdict) bool {
+	if status := t.Current().Status; !status.Unavailable() && (status != Available || v.Took >= MinReadWait) {
 		return false
 	}
 	if t.unknownSince.IsZero() {
-		t.unknownSince = at
+		t.unknownSince = v.Moment()
 	}
-	return at.Sub(t.unknownSince) < maxTransition
+	return v.Moment().Sub(t.unknownSince) < maxTransition
 }
 
 // endOfCurrent returns until when the current period lasted, if the round has another status.

@@ -14,16 +14,17 @@ func atSecond(s float64) time.Time { return timelineStart.Add(time.Duration(s * 
 
 // roundsByName has a verdict for each thing that a round can show.
 var roundsByName = map[string]Verdict{
-	"elected":  {Up: true, Term: Known[uint64](3), HasQuorum: Known(true), Members: []Member{{Alarms: map[string]bool{NoSpace: false}}}},
-	"fine":     {Up: true, Term: Known[uint64](2), HasQuorum: Known(true), Members: []Member{{Alarms: map[string]bool{NoSpace: false}}}},
-	"full":     {Up: true, HasQuorum: Known(true), Members: []Member{{Alarms: map[string]bool{NoSpace: true}}}},
-	"corrupt":  {Up: true, HasQuorum: Known(true), Members: []Member{{Alarms: map[string]bool{NoSpace: true}}}, StrayAlarms: []Alarm{{Type: Corrupt}}},
+	"elected":  {alarmsRead: true, Up: true, Term: Known[uint64](3), HasQuorum: Known(true), Members: []Member{{Alarms: map[string]bool{NoSpace: false}}}},
+	"fine":     {alarmsRead: true, Up: true, Term: Known[uint64](2), HasQuorum: Known(true), Members: []Member{{Alarms: map[string]bool{NoSpace: false}}}},
+	"full":     {alarmsRead: true, Up: true, HasQuorum: Known(true), Members: []Member{{Alarms: map[string]bool{NoSpace: true}}}},
+	"corrupt":  {alarmsRead: true, Up: true, HasQuorum: Known(true), Members: []Member{{Alarms: map[string]bool{NoSpace: true}}}, StrayAlarms: []Alarm{{Type: Corrupt}}},
 	"nostatus": {Up: true, HasQuorum: Known(true), Members: []Member{{}}},
 	"lost":     {Up: true, HasQuorum: Known(false)},
 	"dead":     {QuorumUnknown: UnknownNoAnswer},
 	"tls":      {QuorumUnknown: UnknownTLS},
+	"hidden":   {Up: true, QuorumUnknown: UnknownUnconfigured, Took: 5 * time.Second},
 	"short":    {QuorumUnknown: UnknownDeadlineTooShort, Took: time.Second},
-	"refused":  {Up: true, QuorumUnknown: UnknownAuth},
+	"refused":  {Up: true, QuorumUnknown: UnknownAuth, refusesRead: true},
 	"headless": {Up: true, QuorumUnknown: UnknownAuth, leaderless: true},
 }
 
@@ -82,10 +83,11 @@ func TestTimelineDividesTimeIntoPeriods(t *testing.T) {
 		{"alarms", "0:fine 10:full 12:corrupt 14:fine", "available:5 nospace:12 corrupt:14 available:14"},
 		{"an alarm outlasts an outage", "0:full 1:dead 5:read 6:full", "nospace:0.35 unreachable:5 nospace:6"},
 		{"alarms cannot be read", "0:nostatus 10:lost 15:read 16:nostatus 21:nostatus", "quorum=false@10 quorum=true@15 unobserved:10 no_quorum:15 unobserved:21"},
+		{"the only endpoint waits in vain", "0:fine 2:read 4:hidden 10:read 11:fine", "available:2.35 unobserved:11 available:11"},
 		{"a short scrape", "0:fine 5:short 10:fine", "available:10"},
 		{"our certificate is rejected", "0:fine 2:tls 12:tls 20:fine 30:fine", "available:2 unobserved:20 available:30"},
 		{"members return during a round", "0:dead 8:nostatus 9:fine", "unreachable:8 available:9"},
-		{"our login is refused", "0:refused 10:headless 20:refused 30:refused", "quorum=false@10 unobserved:10 no_quorum:20 unobserved:30"},
+		{"our login is refused", "0:refused 10:headless 20:refused 30:refused", "quorum=false@10 quorum=true@20 unobserved:10 no_quorum:20 unobserved:30"},
 		{"a pause", "0:fine 10:fine 0:pause 90:fine 100:fine", "available:10 unobserved:90 available:100"},
 		{"a pause in an outage", "0:lost 10:lost 0:pause 90:lost", "quorum=false@0 no_quorum:10 unobserved:90 no_quorum:90"},
 	} {
@@ -99,7 +101,7 @@ func TestTimelineDividesTimeIntoPeriods(t *testing.T) {
 func TestTotalsOnlyGrowAndAddUpToTheTime(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(1, 2))
-	names := strings.Fields("fine elected full corrupt nostatus lost dead tls short refused headless")
+	names := strings.Fields("fine elected full corrupt nostatus lost dead tls short hidden refused headless")
 	first := roundsByName["fine"]
 	first.Start = timelineStart
 	var timeline Timeline

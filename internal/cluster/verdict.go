@@ -17,6 +17,7 @@ type Verdict struct {
 	QuorumUnknown  Unknown
 	quorumInferred bool      // see QuorumIsInferred
 	leaderless     bool      // members respond, and each that tells says that it has no leader
+	refusesRead    bool      // a member has rejected the read for lack of a login
 	confirmedAt    time.Time // see Moment
 	HasLeader      Opt[bool] // same as HasQuorum, because a linearizable read needs a leader
 	// Leader is the leader and term confirmed by a linearizable read. If there are several, the
@@ -42,6 +43,7 @@ type Verdict struct {
 	// StrayAlarms lists the alarms that match no entry in Members. Such an alarm has no member ID or
 	// an unknown one, for example that of a removed member.
 	StrayAlarms []Alarm
+	alarmsRead  bool // a member has returned its alarms, perhaps through a proxy
 	Failed      []EndpointFailure
 	// BlindSpots lists what this round could not check.
 	BlindSpots []BlindSpot

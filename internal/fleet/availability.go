@@ -47,6 +47,13 @@ func (a *availabilityTracker) recordProbe(r observe.ProbeResult) {
 	}
 }
 
+// inherit continues the timeline of a monitor that a reload replaces. a must not be in use yet.
+func (a *availabilityTracker) inherit(old *availabilityTracker) {
+	old.mu.Lock()
+	defer old.mu.Unlock()
+	a.id, a.timeline = old.id, old.timeline.Clone()
+}
+
 func (a *availabilityTracker) totals() cluster.Totals {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -64,7 +71,7 @@ func (a *availabilityTracker) state() (current cluster.Period, lastProbe time.Ti
 func (m *monitor) recordAvailability(v *cluster.Verdict) (turns []cluster.Turn, begun cluster.Period) {
 	a := &m.availability
 	before, _ := a.state()
-	wasWatching := m.wasWatching(before.To, v.Start)
+	wasWatching := m.wasWatching(before.To, v.Moment())
 
 	a.mu.Lock()
 	changed, turns := a.timeline.Record(v, wasWatching)
@@ -103,7 +110,7 @@ func (m *monitor) watchAvailability(ctx context.Context, probes observe.ProbeOpt
 		switch {
 		case current.Status.Unavailable():
 			wait = outagePause
-		case lastProbe != silentSince:
+		case !lastProbe.Equal(silentSince):
 			wait -= time.Since(lastProbe)
 		}
 
@@ -113,7 +120,7 @@ func (m *monitor) watchAvailability(ctx context.Context, probes observe.ProbeOpt
 		case <-m.availability.wake:
 		case <-time.After(wait):
 			_, newest := m.availability.state()
-			if isSilent := newest == lastProbe && newest != silentSince; !isSilent && !current.Status.Unavailable() {
+			if isSilent := newest.Equal(lastProbe) && !newest.Equal(silentSince); !isSilent && !current.Status.Unavailable() {
 				continue
 			}
 			silentSince = newest

@@ -85,8 +85,10 @@ func (s *scheduleRig) availabilitySince(from time.Time) store.Availability {
 
 func TestOutagesAndTheirEventsAreDatedWhenTheyHappened(t *testing.T) {
 	viewers := []struct{ interval, timeout time.Duration }{
-		{interval: time.Hour, timeout: roundTimeout}, {interval: 15 * time.Second, timeout: roundTimeout},
-		{interval: 2 * time.Second, timeout: roundTimeout}, {interval: 5 * time.Second, timeout: time.Second},
+		{interval: time.Hour, timeout: roundTimeout},
+		{interval: 15 * time.Second, timeout: roundTimeout},
+		{interval: 2 * time.Second, timeout: roundTimeout},
+		{interval: 5 * time.Second, timeout: time.Second},
 	}
 	for seed, viewer := range viewers {
 		t.Run(fmt.Sprint(viewer), func(t *testing.T) {
@@ -213,6 +215,26 @@ func TestTimeInWhichTheProcessWasPausedIsUnobserved(t *testing.T) {
 		time.Sleep(time.Minute)
 
 		if sum := s.availabilitySince(began); sum.Unobserved < 4*time.Second || sum.Unobserved > 20*time.Second || sum.Unavailable > 0 {
+			t.Errorf("got %+v", sum)
+		}
+	})
+}
+
+func TestAvailabilitySurvivesReloadThatReplacesConnections(t *testing.T) {
+	simulated.Run(t, func(t *testing.T) {
+		began := time.Now()
+		s := newScheduleRig(t, 1, false)
+		s.members.Server(0).Kill()
+		time.Sleep(10 * time.Second)
+		s.members.Server(0).Restart()
+		time.Sleep(10 * time.Second)
+
+		changed := Settings{Clusters: s.Configs(), Schedule: s.schedule}
+		changed.Clusters[0].DialTimeout += time.Second
+		etcdtest.OK(t, s.Apply(changed))
+		time.Sleep(20 * time.Second)
+
+		if sum := s.availabilitySince(began); len(sum.Outages) != 1 || sum.Available < 50*time.Second {
 			t.Errorf("got %+v", sum)
 		}
 	})

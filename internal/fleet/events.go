@@ -157,8 +157,16 @@ func (t transition) timeOfGoodNews(e *store.Event) time.Time {
 	at := v.Start.Add(v.Took)
 	for i := range v.Members {
 		m := &v.Members[i]
-		if isProof := m.Read.Confirmed() && (e.Member == "" || e.Member == m.Label); isProof && m.Read.Ended.Before(at) {
-			at = m.Read.Ended
+		responded := at
+		switch {
+		case e.Member != "" && e.Member != m.Label:
+		case m.Read.Confirmed():
+			responded = m.Read.Ended
+		case m.Status != nil && !cluster.IsTrue(v.HasQuorum): // Its read has waited until the end of the round.
+			responded = v.Start.Add(m.Status.Took)
+		}
+		if responded.Before(at) {
+			at = responded
 		}
 	}
 	return at

@@ -125,6 +125,7 @@ func (m *monitor) inherit(old *monitor) {
 	if slices.Equal(before.Endpoints, current.Endpoints) || slices.ContainsFunc(current.Endpoints, shared) {
 		m.observer.Resume(old.observer.Mark())
 		m.leases.inherit(&old.leases)
+		m.availability.inherit(&old.availability)
 		return
 	}
 

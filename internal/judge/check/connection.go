@@ -20,7 +20,7 @@ func (s *Situation) ctlPrefix() string {
 	switch {
 	case s.Ctl == nil:
 		return s.connection.Ctl()
-	case s.reachesOnlyDiscoveredVoters():
+	case s.reachesOnlyDiscoveredVoters() && s.mayUseOwnLoginAt(s.otherVoters("")...):
 		return s.ctlAt(s.otherVoters("")...)
 	}
 	return s.Ctl()
@@ -35,12 +35,25 @@ func (s *Situation) reachesOnlyDiscoveredVoters() bool {
 	return configuredFailed && len(responding) > 0 && !slices.ContainsFunc(responding, func(m cluster.Member) bool { return m.Configured })
 }
 
+// mayUseOwnLoginAt reports whether a command may take the exporter's credentials to these endpoints. It would trust them
+// like configured ones, so no password must go in clear text to an address that a member has only advertised.
+func (s *Situation) mayUseOwnLoginAt(endpoints ...string) bool {
+	hasPassword := s.Config.Auth.Username != "" || s.Config.Operations.Username != ""
+	isExposed := func(e string) bool { return !strings.HasPrefix(e, "https://") && !slices.Contains(s.Configured, e) }
+	return s.Ctl != nil && (!hasPassword || !slices.ContainsFunc(endpoints, isExposed))
+}
+
 // withConnection returns a command that reaches the cluster, if it would rely on etcdctl's variables in vain.
 func (s *Situation) withConnection(command string) string {
-	if s.Ctl == nil {
+	if hasOwnEndpoints := strings.HasPrefix(command, "etcdctl --"); s.Ctl == nil || hasOwnEndpoints {
 		return command
 	}
-	for etcdctl, ctl := range map[string]string{"etcdctl ": "raw ", "ETCDCTL_USER=root etcdctl ": "--user=root raw "} {
+
+	login := ""
+	if s.Config.Operations.Username != "" && !cluster.IsTrue(s.Verdict.HasQuorum) { // A password login needs a quorum.
+		login = "--login=monitor "
+	}
+	for etcdctl, ctl := range map[string]string{"etcdctl ": login + "raw ", "ETCDCTL_USER=root etcdctl ": "--user=root raw "} {
 		if words, found := strings.CutPrefix(command, etcdctl); found {
 			return s.ctl(ctl + words)
 		}
@@ -56,7 +69,7 @@ func (s *Situation) at(endpoints ...string) config.Connection {
 
 // ctlAt returns a ctl command prefix for the given endpoints, which a member may have reported.
 func (s *Situation) ctlAt(endpoints ...string) string {
-	if s.Ctl != nil {
+	if s.mayUseOwnLoginAt(endpoints...) {
 		return s.Ctl(lists.Map(endpoints, cluster.SafeEndpoint)...)
 	}
 	return s.at(endpoints...).Ctl()
@@ -65,7 +78,7 @@ func (s *Situation) ctlAt(endpoints ...string) string {
 // etcdctlAt returns an etcdctl command line for one member, using the endpoint at which it responded. The
 // user's own endpoints are unsuitable, because they may point to a learner or to a member that is down.
 func (s *Situation) etcdctlAt(member cluster.ID, words string) string {
-	if s.Ctl != nil {
+	if s.mayUseOwnLoginAt(s.Endpoints[member]) {
 		return s.ctlAt(s.Endpoints[member]) + " raw " + words
 	}
 	return s.at(s.Endpoints[member]).Etcdctl() + " " + words

@@ -52,7 +52,8 @@ func periodsOf(t *testing.T, begin time.Time, text string) (periods []cluster.Pe
 }
 
 // troubledHours returns three hours with two exporters, and the last hour, which is in memory. The first exporter
-// restarts during an outage. The second is cut off. From 7200 to 9000, none runs.
+// restarts during an outage. The second is cut off. From 7200 to 9000, none runs. The third, which is
+// alone, restarts just after an outage.
 func troubledHours(t *testing.T, begin time.Time) (past []pastExporter, recent []cluster.Period) {
 	t.Helper()
 	recent = periodsOf(t, begin, "10800 available:12000 corrupt:12090 available:14400")
@@ -61,7 +62,8 @@ func troubledHours(t *testing.T, begin time.Time) (past []pastExporter, recent [
 		{instance: "a", periods: periodsOf(t, begin, "3120 unreachable:3300 no_quorum:3302 available:7200")},
 		{instance: "b", periods: periodsOf(t, begin, "0 available:1003 no_quorum:1009.5 available:1800 unreachable:2400 available:3000 "+
 			"unreachable:3300 no_quorum:3302 available:5400 nospace:6000 unobserved:6300 available:7200")},
-		{instance: "c", periods: periodsOf(t, begin, "9000 available:9600 unobserved:9900 available:10800")},
+		{instance: "c", periods: periodsOf(t, begin, "9000 available:9600 unobserved:9900 available:10010 nospace:10030 available:10050")},
+		{instance: "c", periods: periodsOf(t, begin, "10060 available:10800")},
 		{instance: "d", periods: recent},
 	}, recent
 }
@@ -88,7 +90,7 @@ func TestEveryHistoryStoreGivesSameOutages(t *testing.T) {
 	suite.Integration(t)
 	begin := time.Now().Add(-5 * time.Hour).Truncate(time.Hour)
 	past, recent := troubledHours(t, begin)
-	const outages = "1003.0+6.5 [no_quorum], 3000.0+302.0 [unreachable no_quorum], 12000.0+90.0 [corrupt]"
+	const outages = "1003.0+6.5 [no_quorum], 3000.0+302.0 [unreachable no_quorum], 10010.0+20.0 [nospace], 12000.0+90.0 [corrupt]"
 
 	for source, archive := range map[string]func(*testing.T) store.Archive{
 		"sqlite": func(t *testing.T) store.Archive {
@@ -110,9 +112,9 @@ func TestEveryHistoryStoreGivesSameOutages(t *testing.T) {
 				from, to time.Duration
 				want     string
 			}{
-				{from: 0, to: 4 * time.Hour, want: "11901.5 up, 398.5 down, " + outages},
-				{from: -24 * time.Hour, to: 9 * time.Hour, want: "11901.5 up, 398.5 down, " + outages},
-				{from: -7 * 24 * time.Hour, to: 4 * time.Hour, want: "11901.5 up, 398.5 down, " + outages},
+				{from: 0, to: 4 * time.Hour, want: "11871.5 up, 418.5 down, " + outages},
+				{from: -24 * time.Hour, to: 9 * time.Hour, want: "11871.5 up, 418.5 down, " + outages},
+				{from: -7 * 24 * time.Hour, to: 4 * time.Hour, want: "11871.5 up, 418.5 down, " + outages},
 				{from: 16 * time.Minute, to: 18 * time.Minute, want: "113.5 up, 6.5 down, 1003.0+6.5 [no_quorum]"},
 				{from: 121 * time.Minute, to: 149 * time.Minute, want: "0 up, 0 down"},
 			} {

@@ -18,6 +18,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
@@ -118,13 +119,13 @@ func (q *apiRequest) intParam(name string, def, limit int) int {
 
 func (q *apiRequest) boolParam(name string) bool { return q.enumParam(name, "false", "true") == "true" }
 
-// durationParam returns a duration such as 90s or 1h30m.
+// durationParam returns a duration such as 90s, 1h30m or 30d.
 func (q *apiRequest) durationParam(name string, def time.Duration) time.Duration {
 	v := q.stringParam(name)
 	if v == "" {
 		return def
 	}
-	d, err := time.ParseDuration(v)
+	d, err := config.ParseDuration(v)
 	if err != nil || d <= 0 || d > 10*366*24*time.Hour {
 		q.rejectParam(name, "must be a duration such as 90s or 1h30m")
 	}

@@ -176,6 +176,7 @@ func (a *api) findings(view *fleet.View) []check.Finding {
 			connection.Site, connection.Endpoints = c.Site, c.Endpoints
 			connection.TLS.CAFile, connection.TLS.CertFile = c.TLS.CAFile, c.TLS.CertFile
 			connection.Auth.Username, connection.Operations.Enabled = c.Auth.Username, c.Operations.Enabled
+			connection.Operations.Username = c.Operations.Username
 		}
 	}
 

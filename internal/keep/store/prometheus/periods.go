@@ -17,38 +17,63 @@ const (
 	// periodSteps keeps the responses for a few exporters below maxResponseSize.
 	periodSteps   = 2000
 	minPeriodStep = 5 * time.Second
+	// maxRestartsRead limits the queries of one call to Periods.
+	maxRestartsRead = 100
 )
 
 // Periods implements store.Archive. Between two steps, an exporter's counter gives the length of an outage, and its
-// gauge gives the end. Both are exact, however long the step is. Two outages in one step become one, of their total
-// length.
+// gauge gives the end, however long the step is. Two outages in one step become one, of their total length.
 func (r *Reader) Periods(ctx context.Context, s store.Span) (periods []cluster.Period, partial bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
+	server := &compatClient{reader: r}
+	periods, restarts, err := r.readPeriods(ctx, server, s)
 
+	// A step in which an exporter restarted shows only the new process, so read it again, more closely.
+	omitted := max(len(restarts)-maxRestartsRead, 0)
+	for _, step := range restarts[omitted:] {
+		if err == nil {
+			var closer []cluster.Period
+			closer, _, err = r.readPeriods(ctx, server, step)
+			periods = append(periods, closer...)
+		}
+	}
+	return periods, omitted > 0 || server.partialReason != "", err
+}
+
+// readPeriods also returns the steps in which an exporter restarted, oldest first, unless they are as short as can be.
+func (r *Reader) readPeriods(ctx context.Context, server *compatClient, s store.Span) (periods []cluster.Period, restarts []store.Span, _ error) {
 	// The first scrape is only a baseline, and the last one must come after the span.
 	step := max((s.To.Sub(s.From) / periodSteps).Round(time.Second), minPeriodStep)
 	s.From, s.To = s.From.Add(-step-oneScrapeWindow), s.To.Add(oneScrapeWindow)
 	s = s.InWholeSteps(step)
 
-	server, scrapes := &compatClient{reader: r}, scrapesByExporter{}
+	scrapes := scrapesByExporter{}
 	for _, name := range []string{store.SecondsMetric, store.LastMetric} {
 		query := fmt.Sprintf("last_over_time(%s%s[%s]) > 0", name, r.naming.Selector(s.Cluster), model.Duration(step))
 		matrix, err := server.query(ctx, query, s, step)
 		if err != nil {
-			return nil, false, err
+			return nil, nil, err
 		}
 		scrapes.add(name, matrix)
 	}
 
+	restartedAt := map[model.Time]bool{}
 	for _, byTime := range scrapes {
 		var before cluster.Totals
 		for _, at := range slices.Sorted(maps.Keys(byTime)) {
-			periods = append(periods, periodsBetween(before, *byTime[at], s.From)...)
-			before = *byTime[at]
+			after := *byTime[at]
+			if start, _ := extent(after); step > minPeriodStep && start.After(at.Time().Add(-step)) {
+				restartedAt[at] = true
+			}
+			periods, before = append(periods, periodsBetween(before, after, s.From)...), after
 		}
 	}
-	return periods, server.partialReason != "", nil
+
+	for _, at := range slices.Sorted(maps.Keys(restartedAt)) {
+		restarts = append(restarts, store.Span{Cluster: s.Cluster, From: at.Time().Add(-step), To: at.Time()})
+	}
+	return periods, restarts, nil
 }
 
 // scrapesByExporter holds the totals that each exporter reported at each step.

@@ -6,6 +6,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
 // atEnd is an empty reader that calls a function.
@@ -54,5 +57,21 @@ func TestImportRejectsCompressedFile(t *testing.T) {
 		if _, err := h.Import(t.Context(), strings.NewReader(head)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %s", err, want)
 		}
+	}
+}
+
+func TestImportExtendsPeriodThatHasGrownSinceEarlierExport(t *testing.T) {
+	h := open(t, settings(filepath.Join(t.TempDir(), "history.db"), nil))
+	from := time.Now().Add(-time.Hour).Truncate(time.Second).UTC()
+	for _, length := range []time.Duration{time.Minute, 3 * time.Minute, 2 * time.Minute} {
+		const row = `{"kind":"availability","id":"a","cluster":"lab","time":%[2]q,"body":{"from":%[1]q,"to":%[2]q,"status":"available"}}`
+		_, err := h.Import(t.Context(), strings.NewReader(fmt.Sprintf(row, from.Format(time.RFC3339), from.Add(length).Format(time.RFC3339))))
+		ok(t, err)
+	}
+
+	periods, _, err := h.Periods(t.Context(), store.Span{Cluster: "lab", From: from.Add(150 * time.Second), To: time.Now()})
+	ok(t, err)
+	if len(periods) != 1 || periods[0].To.Sub(from) != 3*time.Minute {
+		t.Errorf("got %v, want the longest version", periods)
 	}
 }

@@ -242,7 +242,7 @@ type record struct {
 	store.Record
 
 	source   string
-	imported bool // imported records never overwrite existing ones, even for backups
+	imported bool // imported records never overwrite existing backups
 }
 
 // writeRecords writes records, skipping duplicates. Every process that monitors a cluster creates its own
@@ -259,8 +259,11 @@ func (h *History) writeRecords(ctx context.Context, records []record) error {
 				near = store.CopyWindow.Milliseconds()
 			}
 			onConflict := "DO NOTHING"
-			if !r.imported && r.Kind == store.BackupKind {
+			switch {
+			case !r.imported && r.Kind == store.BackupKind:
 				onConflict = "DO UPDATE SET body = excluded.body WHERE etcd_records.body <> excluded.body"
+			case r.Kind == store.PeriodKind: // It may have grown since an earlier export.
+				onConflict = "DO UPDATE SET at = excluded.at, body = excluded.body WHERE etcd_records.at < excluded.at"
 			}
 
 			_, err := tx.ExecContext(ctx, `INSERT INTO etcd_records (kind, id, at, cluster, subject, source, body)
