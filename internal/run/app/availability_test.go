@@ -132,8 +132,8 @@ func breakInEveryWay(t *testing.T, e *etcdtest.Cluster) {
 	lasting(40*time.Second, func() { etcdtest.OK(t, e.DisarmNoSpace(ctx)) })
 }
 
-// TestAvailabilityIsWhatAClientSaw makes the measurement in docs/availability.md.
-func TestAvailabilityIsWhatAClientSaw(t *testing.T) {
+// TestSoakAvailabilityIsWhatAClientSaw makes the measurement in docs/availability.md.
+func TestSoakAvailabilityIsWhatAClientSaw(t *testing.T) {
 	suite.Soak(t, "takes twenty minutes")
 	e := etcdtest.New(t, etcdtest.Options{Proxied: true})
 	s, client := startWithDefaults(t, e.Endpoints()), startWritingClient(t, e)
