@@ -30,6 +30,8 @@ var keyAnswers = map[string]keyAnswer{
 	"How fast is the database growing?":           {filter: ">= 0", series: []int{3}},
 	"When will it be full?":                       {filter: "> 3600", series: []int{3}},
 
+	"[Availability](availability.md) over two minutes, absent while unobserved": {filter: "== 1", series: []int{1}},
+
 	"99th percentile of the probes over five minutes":                    {filter: "> 0", series: []int{6}},
 	"Fraction of probes that were slow or failed, for the median member": {filter: "<= 1", series: []int{2}},
 	"Unary requests per second":                                          {filter: "> 0", series: []int{1}},
