@@ -143,7 +143,10 @@ func corruptionFoundPeriodically(r *trial) {
 	r.awaitAlarm(r.leader())
 	r.fails("a value has changed", corrupt)
 
-	saved := r.mustCtl("snapshot", "save", filepath.Join(r.t.TempDir(), "good.db"))
+	saved, err := r.ctl("snapshot", "save", filepath.Join(r.t.TempDir(), "good.db"))
+	if !strings.Contains(fmt.Sprint(err), "exit status 3") {
+		r.t.Errorf("a backup during the alarm must be saved as doubtful: %v", err)
+	}
 	if !strings.Contains(saved, "a majority of the members has the same data") || strings.Contains(saved, bad.Endpoint()) {
 		r.t.Errorf("the damaged member is %s, and the backup says:\n%s", bad.Endpoint(), saved)
 	}

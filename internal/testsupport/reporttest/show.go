@@ -59,12 +59,12 @@ func ExpectReadable(t testing.TB, outputs map[string]string) {
 }
 
 // ExpectNoPeers fails the test if one of the outputs speaks of peers or elections. It skips the help texts of
-// metrics, which are the same for every cluster.
+// metrics and the counters at zero that every cluster has.
 func ExpectNoPeers(t testing.TB, outputs map[string]string) {
 	t.Helper()
 	for name, text := range outputs {
 		for line := range strings.Lines(text) {
-			if strings.HasPrefix(line, "# HELP ") {
+			if strings.HasPrefix(line, "# HELP ") || strings.HasSuffix(line, `status="election"} 0`+"\n") {
 				continue
 			}
 			if at := aboutPeers.FindStringIndex(line); at != nil {
