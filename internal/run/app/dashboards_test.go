@@ -19,6 +19,7 @@ import (
 // text instead.
 var quiet = map[string]string{
 	"benchmark/Errors by code (last run)/A": "no operation of the benchmarks failed",
+	"native/Leaderless members/A":           "a member is down, so a count of 0 would lack it",
 	"cluster/Top resources by size/A":       "nobody has pushed a census",
 	"cluster/Size by resource/A":            "nobody has pushed a census",
 	"cluster/Database file breakdown/A":     "nobody has pushed a census",
