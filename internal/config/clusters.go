@@ -129,7 +129,7 @@ func (d *document) thresholds(path string) Thresholds {
 func (d *document) effectivePath(path string) string {
 	_, name, is := strings.Cut(path, ".thresholds.")
 	shared := "monitoring.thresholds." + name
-	if all, ok := d.settings[shared]; is && ok && (!d.isExplicit(path) || all.origin.Source > InFile) {
+	if all, ok := d.settings[shared]; is && ok && (d.settings[path].value == nil || all.origin.Source > InFile) {
 		return shared
 	}
 	return path

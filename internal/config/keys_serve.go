@@ -56,7 +56,11 @@ var serveKeys = []key{
 		doc: "Exporters of one group, with the same endpoints and CA, mean the same cluster by `default`. One that has not reached it yet " +
 			"then does not page while another has. The chart sets this for each release.",
 	},
-	{path: "monitoring.thresholds", kind: kindSection, doc: "Thresholds for the bundled alerting rules, exported as `etcd_monitor_threshold`."},
+	{
+		path: "monitoring.thresholds", kind: kindSection,
+		doc: "Thresholds for the bundled alerting rules, exported as `etcd_monitor_threshold`. " +
+			"If you move a warning past the default of its critical threshold, or the reverse, that default moves with it.",
+	},
 
 	{path: "logging", kind: kindSection, doc: "Logging."},
 	{path: "logging.level", kind: kindText, def: "info", check: oneOf("debug", "info", "warn", "error"), flag: "log.level", doc: "Log level: debug, info, warn or error. It does not apply to the audit log."},

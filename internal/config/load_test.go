@@ -224,8 +224,6 @@ func TestLoadRejectsConflictingKeys(t *testing.T) {
 		{"a user without a password", "etcd: {auth: {username: u}}", nil, []string{"monitor.yml:1:25: etcd.auth.username: needs password_file"}},
 		{"half a pair", "etcd: {tls: {cert_file: c.pem}}", nil, []string{"monitor.yml:1:25: etcd.tls.cert_file: needs key_file"}},
 		{"TLS disabled, and an https endpoint", "etcd: {endpoints: ['https://a:1'], tls: {enabled: false}}", nil, []string{"monitor.yml:1:51: etcd.tls.enabled: is false, but endpoint https://a:1 is https"}},
-		{"warning above critical", "monitoring:\n  thresholds: {db_quota_ratio_warning: 0.96}\n", nil, []string{"monitor.yml:2:40: monitoring.thresholds.db_quota_ratio_warning: 0.96 is above db_quota_ratio_critical: 0.95"}},
-		{"critical below warning", "etcd: {thresholds: {certificate_critical_seconds: 15d}}", nil, []string{"monitor.yml:1:51: etcd.thresholds.certificate_critical_seconds: 1296000 is above certificate_warning_seconds: 1209600"}},
 		{"several clusters, with multi_cluster false", "features: {multi_cluster: false}\nclusters: [{name: a, endpoints: [a:1]}, {name: b, endpoints: [b:1]}]\n", nil, []string{"monitor.yml:1:27: features.multi_cluster: is false, but there are 2 clusters"}},
 		{"any origin, with credentials", "api: {cors: {allow_credentials: true, allowed_origins: ['*']}}", nil, []string{"monitor.yml:1:33: api.cors.allow_credentials: cannot be combined with the origin *: any web page could act on behalf of its visitors"}},
 		{"a file and a database", "storage:\n  path: history.db\n  enabled: true\n", nil, []string{`monitor.yml:3:12: storage.enabled: cannot be combined with "path" (at line 2): history is kept either in PostgreSQL or in a file`}},

@@ -196,14 +196,4 @@ func (d *document) checkPrometheus(clusters []Cluster) {
 			d.fail(d.settings[path+".labels"].origin, path+".labels", "%s is reserved: this label identifies the etcd cluster", Quote(label))
 		}
 	}
-
-	for _, pair := range orderedThresholds {
-		low, high := d.settings[nativeLimitsKey+"."+pair[0]].value, d.settings[nativeLimitsKey+"."+pair[1]].value
-		if low != nil && toFloat(low) > toFloat(high) {
-			d.reportClusterError(nativeLimitsKey, clusterError{
-				key: pair[0], format: formatValue(low) + " is above %s: " + formatValue(high),
-				other: pair[1], reverseFormat: formatValue(high) + " is below %s: " + formatValue(low),
-			})
-		}
-	}
 }

@@ -1,6 +1,10 @@
 package config
 
-import "github.com/etcd-monitor/etcd-monitor/internal/base/lists"
+import (
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
+)
 
 // Threshold is a limit used by the bundled alerting rules, in base units.
 type Threshold struct {
@@ -239,18 +243,31 @@ var orderedThresholds = [][2]string{
 	{ThresholdCertificateCritical, ThresholdCertificateWarning},
 }
 
+// orderThresholds lets the default of one threshold in a pair yield to the other. If the user has set both in the
+// wrong order, the alerts still work, but the warning is never seen.
+func (d *document) orderThresholds(section string) {
+	for _, pair := range orderedThresholds {
+		lowPath, highPath := d.effectivePath(section+"."+pair[0]), d.effectivePath(section+"."+pair[1])
+		low, high := d.settings[lowPath], d.settings[highPath]
+
+		switch {
+		case low.value == nil, high.value == nil, toFloat(low.value) <= toFloat(high.value):
+		case !d.isExplicit(highPath):
+			d.settings[section+"."+pair[1]] = setting{value: low.value}
+		case !d.isExplicit(lowPath):
+			d.settings[section+"."+pair[0]] = setting{value: high.value}
+		case strings.HasPrefix(lowPath, section):
+			d.warnUnusable(low.origin, lowPath, "%s is above %s: %s", formatValue(low.value), pair[1], formatValue(high.value))
+		case strings.HasPrefix(highPath, section):
+			d.warnUnusable(high.origin, highPath, "%s is below %s: %s", formatValue(high.value), pair[0], formatValue(low.value))
+		}
+	}
+}
+
 func (d *document) validateThresholds(path string, t Thresholds) {
 	for _, l := range thresholdSpecs {
 		if v := t[l.Name]; !(v >= 0 && v < 1e18) { // also rejects NaN
 			d.reportClusterError(path, clusterError{key: "thresholds." + l.key, format: formatValue(v) + " is not a valid threshold"})
-		}
-	}
-	for _, p := range orderedThresholds {
-		if low, high := t.Value(p[0]), t.Value(p[1]); low > high {
-			d.reportClusterError(path, clusterError{
-				key: "thresholds." + p[0], format: formatValue(low) + " is above %s: " + formatValue(high), other: "thresholds." + p[1],
-				reverseFormat: formatValue(high) + " is below %s: " + formatValue(low),
-			})
 		}
 	}
 }

@@ -11,9 +11,6 @@ type clusterError struct {
 	key    string // such as tls.key_file
 	format string // message, with %s in place of the other key if there is one
 	other  string
-	// reverseFormat is the message to use if the error is reported at the other key instead. If it is "", the error
-	// is always reported at key.
-	reverseFormat string
 }
 
 // reportClusterError records f as an error for the cluster at path, at the position where the offending key was set.
@@ -21,11 +18,6 @@ func (d *document) reportClusterError(path string, f clusterError) {
 	key, other := d.effectivePath(path+"."+f.key), d.effectivePath(path+"."+f.other)
 	if d.hasProblem(key) {
 		return
-	}
-	// Report the error at the more specific setting: an explicit value rather than a default, and a cluster's
-	// own threshold rather than the global one.
-	if f.reverseFormat != "" && d.isExplicit(other) && (!d.isExplicit(key) || strings.HasPrefix(other, path) && !strings.HasPrefix(key, path)) {
-		key, other, f.format = other, key, f.reverseFormat
 	}
 	at := cmp.Or(d.settings[key].origin, d.sections[path])
 	name := lastSegment(other)

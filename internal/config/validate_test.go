@@ -117,16 +117,11 @@ func TestValidateRejectsInvalidThresholds(t *testing.T) {
 		{"the defaults", defaults(), ""},
 		{"zero", Thresholds{"max_latency_seconds": 0}, ""},
 		{"one without a default", Thresholds{"memory_bytes": 1 << 30}, ""},
-		{"warning and critical are the same", Thresholds{"db_quota_ratio_warning": 0.95}, ""},
 
 		{"negative", Thresholds{"leases": -1}, "leases"},
 		{"not a number", Thresholds{"leases": math.NaN()}, "leases"},
 		{"infinite", Thresholds{"leases": math.Inf(1)}, "leases"},
 		{"absurd", Thresholds{"leases": 1e18}, "leases"},
-		{"warning above critical", Thresholds{"db_quota_ratio_warning": 0.9, "db_quota_ratio_critical": 0.8}, "db_quota_ratio_warning"},
-		{"warning above the default of critical", Thresholds{"wal_fsync_p99_seconds_warning": 100}, "wal_fsync_p99_seconds_warning"},
-		{"critical below the default of warning", Thresholds{"db_quota_ratio_critical": 0.5}, "db_quota_ratio_critical"},
-		{"the nearer expiry is the worse one", Thresholds{"certificate_warning_seconds": 60, "certificate_critical_seconds": 3600}, "certificate_warning_seconds"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			err := validated(usable(func(c *Cluster) { c.Thresholds = tt.given }))
