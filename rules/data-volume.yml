@@ -1,6 +1,6 @@
 # Alerts on the file systems that hold etcd's data, based on node_exporter's metrics. They follow the
 # conventions of etcd-monitor.rules.yml, to which `etcd-monitor render` adds them if a cluster has the key
-# data_volume.
+# data_volume. The chart's _disks.tpl edits some of them by name.
 groups:
   # One group holds everything, so that a page never waits for another group's evaluation.
   - name: etcd-monitor-data-volume
@@ -37,6 +37,10 @@ groups:
       - record: etcd_monitor:volume_inodes_fall_ratio:6m
         expr: max_over_time(etcd_monitor:volume_inodes_free_ratio[6m]) - etcd_monitor:volume_inodes_free_ratio
 
+      # The shortest trend that counts. The chart withholds it where the kubelet's pulls of images would look like one.
+      - record: etcd_monitor:volume_fall_bytes:burst
+        expr: min_over_time(etcd_monitor:volume_fall_bytes:2m[3m])
+
       # The faster of two rates. The second sees a volume that fills in steps, such as hourly backups.
       - record: etcd_monitor:volume_fill_bytes_per_second
         expr: >-
@@ -46,7 +50,7 @@ groups:
       # The forecast in the page's text. It has the page's rates and horizons, and prefers the most recent rate.
       - record: etcd_monitor:volume_seconds_until_full
         expr: |-
-          etcd_monitor:volume_avail_bytes / (min_over_time(etcd_monitor:volume_fall_bytes:2m[3m]) / 120) < 15 * 60
+          etcd_monitor:volume_avail_bytes / (etcd_monitor:volume_fall_bytes:burst / 120) < 15 * 60
           or etcd_monitor:volume_avail_bytes / (min_over_time(etcd_monitor:volume_fall_bytes:6m[12m]) / 360) < 12 * 60
           or etcd_monitor:volume_avail_bytes / etcd_monitor:volume_fill_bytes_per_second < 30 * 60
 
@@ -89,7 +93,7 @@ groups:
           # starts
           min by (cluster, instance, mountpoint) (
             etcd_monitor:volume_avail_bytes < 2 * 64e6
-            or etcd_monitor:volume_avail_bytes < 5 * 60 * min_over_time(etcd_monitor:volume_fall_bytes:2m[3m]) / 120
+            or etcd_monitor:volume_avail_bytes < 5 * 60 * etcd_monitor:volume_fall_bytes:burst / 120
             or etcd_monitor:volume_avail_bytes < 12 * 60 * min_over_time(etcd_monitor:volume_fall_bytes:6m[12m]) / 360
             or etcd_monitor:volume_avail_bytes < 15 * 60 * min_over_time(etcd_monitor:volume_fall_bytes:2m[12m]) / 120
             or etcd_monitor:volume_avail_bytes < 30 * 60 * etcd_monitor:volume_fill_bytes_per_second

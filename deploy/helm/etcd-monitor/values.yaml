@@ -30,12 +30,25 @@ tls:
 # Running pods apply changes within two minutes, or log that a key needs a restart. The rules,
 # routes and dashboards of this chart follow the section prometheus, as in
 #   prometheus: {cluster_label: etcd_cluster, keep_labels: [team]}
+# Labels for the cluster's alerts, which must be among keep_labels:
+#   etcd: {labels: {team: storage}}
+# A preset has alerts about etcd's disks. To choose the file systems yourself ("" for none):
+#   etcd: {data_volume: '{job="node", instance=~"etcd-.*", mountpoint="/data"}'}
 # To turn off, delay or relabel one alert:
 #   prometheus: {custom_rules: {EtcdPeerRoundTripSlow: {enabled: false}}}
 config: {}
 
 # Additional flags for "etcd-monitor serve".
 extraArgs: []
+# Additions to the containers and pods of the exporter and of the backup job.
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
+
+# Labels for every object and pod. They do not replace the chart's own, and no selector uses them.
+commonLabels: {}
+# Further objects. A mapping is installed as it is, and a string is a Helm template.
+extraManifests: []
 
 # Who may use the port. By default, everybody who can reach it can read the metrics,
 # the status page and the API, but change nothing. See docs/access.md.
@@ -127,6 +140,7 @@ openshift: auto
 image:
   repository: ghcr.io/etcd-monitor/etcd-monitor
   tag: "" # default: the appVersion of the chart
+  digest: "" # sha256:..., which takes precedence over the tag
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
@@ -149,6 +163,15 @@ podLabels: {}
 nodeSelector: {}
 # For an external etcd. Pods of a preset tolerate every taint.
 tolerations: []
+# With a preset, a node must also run etcd. The backup job takes only nodeAffinity.
+affinity: {}
+# For an external etcd. They replace the default, which prefers different nodes. Without a
+# labelSelector, a constraint counts the exporter's pods.
+topologySpreadConstraints: []
+# Merged into the chart's settings for all pods and containers. A backup job that needs the
+# node's files keeps the user 0.
+podSecurityContext: {}
+securityContext: {}
 # For nodes where SELinux does not let containers read the key, such as {type: spc_t}.
 seLinuxOptions: {}
 
@@ -188,9 +211,9 @@ alertmanager:
   # or else "info". Other severities without a receiver are not delivered. The routes
   # follow dedup_window, repeat_interval and no_paging in config.alerts, but not its channels.
   receivers: {}
-  # Give the slackConfigs of these receivers a message with the cause, a command and links,
-  # and send resolutions. Fields that you set yourself are kept.
-  formatSlack: false
+  # Slack, PagerDuty and email channels get the bundled message and its resolution, unless they
+  # have a body of their own. Set this to false to leave out Slack's.
+  formatSlack: true
   # Further labels of the AlertmanagerConfig, by which your Alertmanager selects it.
   # By default, helm install takes them from the Alertmanager objects in the cluster,
   # unless prometheusOperator.labels is set.

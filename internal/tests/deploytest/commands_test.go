@@ -84,15 +84,18 @@ func TestChartAlertCommandsUseKubectlExec(t *testing.T) {
 	}
 }
 
-// substitutes returns the chart's table of what replaces the native alerts' commands, by platform and command.
+// substitutes returns the chart's table of what replaces the commands for a member's host, by platform and command.
 func substitutes(t *testing.T) []byte {
 	t.Helper()
-	native := documents(t, read(t, "../rules/"+rules.FileName(rules.Native)))[0]
+	var groups []any
+	for _, name := range []string{rules.Native, rulefile.DataVolume} {
+		groups = append(groups, in[[]any](t, documents(t, read(t, "../rules/"+rules.FileName(name)))[0], "groups")...)
+	}
 
 	table := map[string]map[string]rulefile.Substitute{}
 	for _, name := range platform.Names() {
 		table[name] = map[string]rulefile.Substitute{}
-		for _, annotations := range annotationsIn(in[[]any](t, native, "groups")) {
+		for _, annotations := range annotationsIn(groups) {
 			command, onMember := fmt.Sprint(annotations["command"]), strings.HasSuffix(fmt.Sprint(annotations["run_on"]), ", as root")
 			if s, differs := rulefile.SubstituteOn(platform.Name(name), command); differs && onMember {
 				table[name][command] = s

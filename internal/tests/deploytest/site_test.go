@@ -13,6 +13,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/etcd-monitor/etcd-monitor/dashboards"
+	"github.com/etcd-monitor/etcd-monitor/internal/alerting/rulefile"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
@@ -24,7 +25,7 @@ import (
 func forms(t *testing.T) map[string][]byte {
 	t.Helper()
 	all := map[string][]byte{"alertmanager.yml": read(t, "../rules/alertmanager.yml"), "commands.yaml": substitutes(t)}
-	for _, name := range rules.Names {
+	for _, name := range append([]string{rulefile.DataVolume}, rules.Names...) {
 		form, err := rules.Form(name)
 		etcdtest.OK(t, err)
 		all[rules.FileName(name)] = form
@@ -58,6 +59,7 @@ func TestChartAppliesSiteSettingsLikeRenderCommand(t *testing.T) {
 	for name, section := range map[string]string{
 		"default": `{}`,
 		"custom":  `{"cluster_label": "etcd", "keep_labels": ["team"], "custom_rules": ` + someCustomRules + `}`,
+		"yields":  `{"native_limits": {"wal_fsync_p99_seconds_warning": "600ms", "db_quota_ratio_critical": 0.5}}`,
 		"large":   `{"keep_labels": ["` + longLabel + `", "team"]}`,
 		"theirs": `{"cluster_label": "etcd", "keep_labels": ["cluster", "team"], "etcd_selector": "{job=~\"a\\\\.b\",c!=\"\"}",
 			"helper_alerts": false,
@@ -68,7 +70,9 @@ func TestChartAppliesSiteSettingsLikeRenderCommand(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			text := `{"api": {"external_url": "https://etcd.example.com"}, "prometheus": ` + section +
-				`, "clusters": [{"name": "a", "endpoints": ["127.0.0.1:1"], "labels": {"team": "db"}}]}`
+				`, "clusters": [
+				{"name": "a", "endpoints": ["127.0.0.1:1"], "labels": {"team": "d$b"}, "data_volume": "{job=\"node\",disk=\"default\"}"},
+				{"name": "b$1", "endpoints": ["127.0.0.1:2"], "data_volume": "job=\"b\""}, {"name": "c", "endpoints": ["127.0.0.1:3"]}]}`
 			file := filepath.Join(t.TempDir(), "monitor.yml")
 			etcdtest.OK(t, os.WriteFile(file, []byte(text), 0o600))
 			c, _, err := config.Load(file, config.Overrides{})
@@ -94,7 +98,7 @@ func sameRules(t *testing.T, made []object, c *config.File) {
 	var printed []object
 	for _, name := range rules.Names {
 		options := rules.Options{Site: c.Prometheus(), StatusPage: c.ExternalURL().String(), NoHelpers: !c.HelperAlerts()}
-		options = options.WithCustomRules(c.CustomRules())
+		options = options.WithCustomRules(c.CustomRules()).WithDataVolumes(c.DataVolumes())
 		if name == rules.APIServer {
 			options.Quotas = rules.Quotas{"": 8 << 30}
 		}

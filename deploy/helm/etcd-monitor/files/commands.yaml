@@ -179,6 +179,12 @@ static-pod:
     run_on: '%s, as root'
 systemd: {}
 talos:
+  df -h '{{ reReplaceAll "'" "'\\''" $labels.mountpoint }}':
+    command: talosctl{{ with $labels.instance }} -n {{ reReplaceAll "^.*/|:[0-9]+$|[^\\w.:-]" "" . }}{{ end }} mounts
+    run_on: a machine whose talosctl reaches %s{{ if not $labels.instance }} (select it with -n){{ end }}
+  df -h '{{ reReplaceAll "'" "'\\''" $labels.mountpoint }}' && df -i '{{ reReplaceAll "'" "'\\''" $labels.mountpoint }}':
+    command: talosctl{{ with $labels.instance }} -n {{ reReplaceAll "^.*/|:[0-9]+$|[^\\w.:-]" "" . }}{{ end }} mounts
+    run_on: a machine whose talosctl reaches %s{{ if not $labels.instance }} (select it with -n){{ end }}
   etcd-monitor ctl --local census --live=30s:
     command: talosctl{{ with $labels.instance }} -n {{ reReplaceAll "^.*/|:[0-9]+$|[^\\w.:-]" "" . }}{{ end }} etcd status; talosctl{{ with $labels.instance }} -n {{ reReplaceAll "^.*/|:[0-9]+$|[^\\w.:-]" "" . }}{{ end }} logs etcd | etcd-monitor explain
     run_on: a machine whose talosctl reaches %s{{ if not $labels.instance }} (select it with -n){{ end }}

@@ -55,7 +55,7 @@
 {{- toJson $names }}
 {{- end }}
 
-{{/* Adapts the commands of the native alerts in .groups to the members' platforms, as internal/alerting/rulefile/platforms.go does. */}}
+{{/* Adapts the commands of the native or the disk alerts in .groups to the members' platforms, as internal/alerting/rulefile/platforms.go does. */}}
 {{- define "etcd-monitor.commandsOnPlatforms" -}}
 {{- $substitutes := .root.Files.Get "files/commands.yaml" | fromYaml }}
 {{- $platforms := include "etcd-monitor.platforms" .root | fromJson }}

@@ -10,9 +10,8 @@
 {{- $config := deepCopy .Values.config }}
 {{- /* The exporter does not know the chart's receivers, so it would conclude that no_paging leaves no channel. */}}
 {{- with $config.alerts }}{{ $_ := unset . "no_paging" }}{{ end }}
-{{- /* The chart renders nothing for these keys, so commands in the pods must not expect their routes or rules. */}}
+{{- /* The chart renders nothing for this key, so commands in the pods must not expect its routes. */}}
 {{- with $config.alerts }}{{ $_ := unset . "custom_routes_file" }}{{ end }}
-{{- range append ($config.clusters | default list) $config.etcd | compact }}{{ $_ := unset . "data_volume" }}{{ end }}
 {{- if regexMatch "^[a-z]+://[^/]+/." (dig "api" "external_url" "" $config) }}
 {{- fail "\n\nconfig.api.external_url must not have a path: probes and the ServiceMonitor would not find the pods. Configure your proxy to strip the path instead.\n" }}
 {{- end }}
@@ -21,39 +20,15 @@
 {{- /* Each node has an exporter that monitors all members, so each one sends fewer requests. */}}
 {{- $config = mergeOverwrite (dict "monitoring" (dict "metrics_interval" "30s" "probe" (dict "samples" 3))) $config }}
 {{- end }}
-{{- if and $place (or $config.etcd $config.clusters) }}
-{{- fail (printf "\n\nThis release monitors the control plane's etcd (preset %s), and config.etcd or config.clusters would replace it.\nTo monitor another cluster, install another release with its endpoints and clusterName, or set preset=external.\n" (include "etcd-monitor.preset" .)) }}
+{{- if and $place (include "etcd-monitor.ownAddress" .) }}
+{{- fail (printf "\n\nThis release monitors the control plane's etcd (preset %s), and config.clusters or an address in config.etcd would replace it.\nTo set its labels or thresholds, use config.etcd without an address.\nTo monitor another cluster, install another release with its endpoints and clusterName, or set preset=external.\n" (include "etcd-monitor.preset" .)) }}
 {{- end }}
-{{- if and $config.etcd .Values.operator.enabled }}
-{{- fail "\n\nconfig.etcd cannot be combined with the operator, which needs a list of clusters: use config.clusters instead.\n" }}
+{{- $config = merge (include "etcd-monitor.config.clusters" . | fromYaml) (omit $config "etcd" "clusters") }}
+{{- /* The exporter knows nothing of a preset's disk alerts, so it would say that changes to them have no effect. */}}
+{{- if and $place (not (first $config.clusters).data_volume) }}
+{{- range $alert, $_ := ($config.prometheus).custom_rules }}
+{{- if hasPrefix "EtcdDataVolume" $alert }}{{ $_ := unset $config.prometheus.custom_rules $alert }}{{ end }}
 {{- end }}
-{{- $files := dict }}
-{{- if or $place .Values.tls.secretName }}
-{{- $directory := "/etc/etcd-monitor/tls" }}
-{{- $files = dict "ca_file" (print $directory "/ca.crt") "cert_file" (print $directory "/tls.crt") "key_file" (print $directory "/tls.key") }}
-{{- end }}
-{{- if $config.etcd }}
-{{- if and .Values.endpoints (not (include "etcd-monitor.ownAddress" .)) }}
-{{- $cluster := dict "name" (.Values.clusterName | default "default") "endpoints" .Values.endpoints }}
-{{- /* The exporter rejects a CA that it is told not to use. */}}
-{{- if ($config.etcd.tls).insecure_skip_verify }}{{ $files = omit $files "ca_file" }}{{ end }}
-{{- if $files }}{{ $_ := set $cluster "tls" $files }}{{ end }}
-{{- $_ := set $config "etcd" (mergeOverwrite $cluster (omit $config.etcd "endpoints")) }}
-{{- end }}
-{{- else if not $config.clusters }}
-{{- $config = omit $config "etcd" }}
-{{- $clusters := list }}
-{{- range $place.clusters | default (list dict) }}
-{{- $cluster := merge (dict "name" (list $.Values.clusterName .name | compact | join "-")) . }}
-{{- with $.Values.endpoints }}{{ $_ := set $cluster "endpoints" . }}{{ end }}
-{{- if $files }}{{ $_ := set $cluster "tls" (merge (dict) $files (.tls | default dict)) }}{{ end }}
-{{- if $cluster.endpoints }}
-{{- $clusters = append $clusters $cluster }}
-{{- else if not $.Values.operator.enabled }}
-{{- fail "\n\npreset=external needs endpoints, such as https://10.0.0.1:2379\n" }}
-{{- end }}
-{{- end }}
-{{- $_ := set $config "clusters" $clusters }}
 {{- end }}
 {{- if .Values.backup.enabled }}
 {{- $config = merge $config (dict "backup" (dict "directory" (.Values.backup.address | default "/backup"))) }}
@@ -68,4 +43,42 @@
 {{- $config = merge (dict "storage" (dict "enabled" true "postgresql" $server)) $config }}
 {{- end }}
 {{- toYaml $config }}
+{{- end }}
+
+{{/* The section etcd or clusters of the configuration file. */}}
+{{- define "etcd-monitor.config.clusters" -}}
+{{- $place := include "etcd-monitor.place" . | fromYaml }}
+{{- $given := .Values.config.etcd | default dict }}
+{{- /* The two sections keep backups in different directories, so data_volume alone must not choose between them. */}}
+{{- $single := and (not $place) (omit $given "data_volume") }}
+{{- if and $single .Values.operator.enabled }}
+{{- fail "\n\nconfig.etcd cannot be combined with the operator, which needs a list of clusters: use config.clusters instead.\n" }}
+{{- end }}
+{{- if and $single .Values.config.clusters }}{{ fail "\n\nSet either config.etcd or config.clusters, not both.\n" }}{{ end }}
+
+{{- $files := dict }}
+{{- if or $place .Values.tls.secretName }}
+{{- $directory := "/etc/etcd-monitor/tls" }}
+{{- $files = dict "ca_file" (print $directory "/ca.crt") "cert_file" (print $directory "/tls.crt") "key_file" (print $directory "/tls.key") }}
+{{- end }}
+{{- /* The exporter rejects a CA that it is told not to use. */}}
+{{- if ($given.tls).insecure_skip_verify }}{{ $files = omit $files "ca_file" }}{{ end }}
+
+{{- $clusters := list }}
+{{- range $i, $preset := $place.clusters | default (list dict) }}
+{{- $cluster := deepCopy $preset }}
+{{- with $.Values.endpoints }}{{ $_ := set $cluster "endpoints" . }}{{ end }}
+{{- if $files }}{{ $_ := set $cluster "tls" (merge (dict) $files (.tls | default dict)) }}{{ end }}
+{{- /* A volume counts for the first cluster only, or it would raise each alert twice. */}}
+{{- $cluster = mergeOverwrite $cluster (omit (deepCopy $given) "endpoints" "dns_srv" "file" (ternary "" "data_volume" (eq $i 0))) }}
+{{- $_ := set $cluster "name" (list ($given.name | default $.Values.clusterName) .name | compact | join "-") }}
+{{- if $cluster.endpoints }}{{ $clusters = append $clusters $cluster }}{{ end }}
+{{- end }}
+
+{{- if .Values.config.clusters }}{{ dict "clusters" .Values.config.clusters | toYaml }}
+{{- else if and $single (or (include "etcd-monitor.ownAddress" .) (not $clusters)) }}{{ dict "etcd" $given | toYaml }}
+{{- else if $single }}{{ dict "etcd" (first $clusters) | toYaml }}
+{{- else if or $clusters .Values.operator.enabled }}{{ dict "clusters" $clusters | toYaml }}
+{{- else }}{{ fail "\n\npreset=external needs endpoints, such as https://10.0.0.1:2379\n" }}
+{{- end }}
 {{- end }}

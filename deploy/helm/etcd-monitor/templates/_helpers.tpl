@@ -2,14 +2,18 @@
 {{- define "etcd-monitor.defaults" -}}
 {{- $_ := fromYaml `
 access: {tls: false}
+affinity: {}
 alertmanager: {labels: {}}
 apiServer: {}
 backup: {volume: {}}
+commonLabels: {}
 config: {}
 dashboards: {labels: {}}
 global: {}
 operator: {namespaces: [], port: 9380}
+podSecurityContext: {}
 prometheusOperator: {endpoint: {}, labels: {}}
+securityContext: {}
 storage: {file: {}, postgresql: {}}
 tls: {}
 ` | merge .Values }}

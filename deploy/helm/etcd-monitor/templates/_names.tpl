@@ -67,9 +67,14 @@ app.kubernetes.io/name: {{ include "etcd-monitor.application" . | toYaml }}
 app.kubernetes.io/instance: {{ toYaml .Release.Name }}
 {{- end }}
 
+{{/* The labels of an object. commonLabels cannot replace those that selectors use. */}}
+{{- define "etcd-monitor.labels" -}}
+{{- merge (include "etcd-monitor.selector" . | fromYaml) .Values.commonLabels | toYaml }}
+{{- end }}
+
 {{- define "etcd-monitor.metadata" -}}
 name: {{ include "etcd-monitor.name" . | toYaml }}
 namespace: {{ toYaml .Release.Namespace }}
 labels:
-  {{- include "etcd-monitor.selector" . | nindent 2 }}
+  {{- include "etcd-monitor.labels" . | nindent 2 }}
 {{- end }}

@@ -100,7 +100,7 @@ WARNING: config.alerts.no_paging lists {{ quote . }}, which is not a cluster of 
 {{- end }}
 {{- end }}
 
-{{- $main := .Values.clusterName | default "default" }}
+{{- $main := (.Values.config.etcd).name | default .Values.clusterName | default "default" }}
 {{- range (include "etcd-monitor.place" . | fromYaml).clusters }}
 {{- $name := list $main .name | compact | join "-" }}
 {{- if and (has $main $listed) (not (has $name $listed)) }}

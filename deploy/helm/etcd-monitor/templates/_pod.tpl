@@ -14,7 +14,7 @@ envFrom:
 {{- if and .Values.global.imageRegistry (eq $repository "ghcr.io/etcd-monitor/etcd-monitor") }}
 {{- $repository = print (trimSuffix "/" .Values.global.imageRegistry) (regexFind "/.*" $repository) }}
 {{- end }}
-{{- $repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
+{{- $repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}{{ with .Values.image.digest }}@{{ . }}{{ end }}
 {{- end }}
 
 {{/* The image pull secrets of this chart and of a parent chart. Entries may be plain names. */}}
@@ -26,19 +26,48 @@ envFrom:
 {{- with $secrets }}{{ uniq . | toYaml }}{{ end }}
 {{- end }}
 
-{{/* A pod's user and groups. Takes the root context and the user ID. On OpenShift, the platform assigns them unless the ID is 0. */}}
-{{- define "etcd-monitor.user" -}}
-{{- $user := index . 1 }}
-{{- if and (include "etcd-monitor.openshift" (index . 0)) $user -}}
-runAsNonRoot: true
-{{- else -}}
-runAsUser: {{ $user }}
-runAsGroup: {{ $user }}
-runAsNonRoot: {{ ne $user 0 }}
-{{- if $user }}
-fsGroup: {{ $user }}
+{{/*
+Returns the security contexts of a "pod" and of its "container" as YAML: the chart's for the ID .user, with the user's
+values on top. On OpenShift, the platform assigns the user and groups unless the ID is 0. Set .keepUser if the pod works
+with no other ID, and .capabilities to add some.
+*/}}
+{{- define "etcd-monitor.security" -}}
+{{- $values := .root.Values }}
+{{- $given := deepCopy (dict "pod" $values.podSecurityContext "container" $values.securityContext) }}
+{{- if .keepUser }}
+{{- range $level, $context := $given }}{{ $_ := set $given $level (omit $context "runAsUser" "runAsGroup" "runAsNonRoot") }}{{ end }}
 {{- end }}
+
+{{- $chosen := mergeOverwrite (dict "runAsUser" .user) $given.pod (pick $given.container "runAsUser" "runAsNonRoot") }}
+{{- $isRoot := eq (toString $chosen.runAsUser) "0" }}
+{{- if and $isRoot $chosen.runAsNonRoot }}
+{{- fail "\n\nrunAsNonRoot would keep the pods from starting, because their user is 0. A preset needs that user for etcd's key, unless you set tls.secretName.\n" }}
 {{- end }}
+
+{{- $pod := dict "runAsNonRoot" (not $isRoot) "seccompProfile" (dict "type" "RuntimeDefault") }}
+{{- if not (and (include "etcd-monitor.openshift" .root) .user) }}
+{{- $pod = merge (dict "runAsUser" .user "runAsGroup" .user) $pod }}
+{{- with .user }}{{ $_ := set $pod "fsGroup" . }}{{ end }}
+{{- end }}
+{{- with $values.seLinuxOptions }}{{ $_ := set $pod "seLinuxOptions" (deepCopy .) }}{{ end }}
+
+{{- $container := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+{{- with .capabilities }}{{ $_ := set $container.capabilities "add" . }}{{ end }}
+{{- mergeOverwrite (dict "pod" $pod "container" $container) $given | toYaml }}
+{{- end }}
+
+{{/* Returns the user's affinity as YAML, limited to the nodes of the preset. */}}
+{{- define "etcd-monitor.affinity" -}}
+{{- $affinity := deepCopy .Values.affinity }}
+{{- with (include "etcd-monitor.place" . | fromYaml).node }}
+{{- $runsEtcd := dict "key" . "operator" "Exists" }}
+{{- /* A node must satisfy only one of the terms, so each gets the condition. */}}
+{{- $terms := (($affinity.nodeAffinity).requiredDuringSchedulingIgnoredDuringExecution).nodeSelectorTerms | default (list dict) }}
+{{- range $terms }}{{ $_ := set . "matchExpressions" (append (.matchExpressions | default list) $runsEtcd) }}{{ end }}
+{{- $required := dict "requiredDuringSchedulingIgnoredDuringExecution" (dict "nodeSelectorTerms" $terms) }}
+{{- $affinity = mergeOverwrite $affinity (dict "nodeAffinity" $required) }}
+{{- end }}
+{{- toYaml $affinity }}
 {{- end }}
 
 {{/*
@@ -85,6 +114,9 @@ or its mesh. Takes a list of the labels or annotations, and the annotations.
 {{- if $place.hosts }}
 - {name: hosts, mountPath: /etc/hosts, readOnly: true}
 {{- end }}
+{{- with .Values.extraVolumeMounts }}
+{{ toYaml . }}
+{{- end }}
 {{- end }}
 
 {{- define "etcd-monitor.volumes" -}}
@@ -118,9 +150,12 @@ or its mesh. Takes a list of the labels or annotations, and the annotations.
 {{- $volume := ternary (dict "emptyDir" (dict)) (dict "hostPath" (dict "path" "/var/lib/etcd-backup" "type" "DirectoryOrCreate")) (not (empty .Values.backup.address)) }}
 - {{ merge (dict "name" "backup") (.Values.backup.volume | default $volume) | toJson }}
 {{- end }}
+{{- with .Values.extraVolumes }}
+{{ toYaml . }}
+{{- end }}
 {{- end }}
 
-{{/* The common fields and first arguments of the containers that run the operator binary. */}}
+{{/* The common fields of the containers that run the operator binary. */}}
 {{- define "etcd-monitor.sidecar" -}}
 image: {{ include "etcd-monitor.image" . }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
@@ -128,10 +163,6 @@ command: [/bin/etcd-monitor-operator]
 workingDir: / # only the user of the image may enter its own
 resources:
   {{- toYaml .Values.operator.resources | nindent 2 }}
-securityContext:
-  allowPrivilegeEscalation: false
-  readOnlyRootFilesystem: true
-  capabilities: {drop: [ALL]}
 {{- end }}
 
 {{- define "etcd-monitor.sidecar.files" -}}

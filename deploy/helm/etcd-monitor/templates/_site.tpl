@@ -20,14 +20,25 @@ compares the two.
 {{- /* The clusters that the operator will add are not known yet and may have any label. */}}
 {{- if .Values.operator.enabled }}{{ $_ := set $site "ofClusters" $site.keep }}{{ end }}
 
-{{- $selector := $section.etcd_selector | default "" | trim | trimPrefix "{" | trimSuffix "}" | trim | trimSuffix "," }}
-{{- if not (regexMatch `^( *\w+ *(=|!=|=~|!~) *("(\\.|[^"\\\n])*"|'(\\.|[^'\\\n])*') *(,|$))*$` $selector) }}
-{{- fail "\n\nconfig.prometheus.etcd_selector is not a list of matchers like job=\"etcd\".\n" }}
-{{- end }}
+{{- $selector := include "etcd-monitor.matchers" ($section.etcd_selector | default "") }}
 {{- merge $site (dict "selector" $selector "limits" ($section.native_limits | default dict)) | toYaml }}
 {{- end }}
 
-{{/* Returns .file with its slots filled. Set .json if the slots are inside JSON strings. */}}
+{{/* Returns the matchers of a selector that the schema has validated, without braces. */}}
+{{- define "etcd-monitor.matchers" -}}
+{{- trim . | trimPrefix "{" | trimSuffix "}" | trim | trimSuffix "," }}
+{{- end }}
+
+{{/* Returns those of a cluster's labels that are kept, as YAML. Takes the root and the cluster's configuration. */}}
+{{- define "etcd-monitor.keptLabels" -}}
+{{- $kept := dict }}
+{{- range $name, $value := (index . 1 | default dict).labels }}
+{{- if and $value (has $name (include "etcd-monitor.site" (index $ 0) | fromYaml).keep) }}{{ $_ := set $kept $name $value }}{{ end }}
+{{- end }}
+{{- toYaml $kept }}
+{{- end }}
+
+{{/* Returns .file with its slots filled. It does not keep the labels in .without. Set .json if the slots are inside JSON strings. */}}
 {{- define "etcd-monitor.fill" -}}
 {{- $site := include "etcd-monitor.site" .root | fromYaml }}
 {{- $selector := $site.selector | default "" }}
@@ -42,22 +53,34 @@ compares the two.
 {{- else if eq $kind "guess" }}{{ $value = $selector | default $text }}
 {{- else if eq $kind "selector" }}{{ with $selector }}{{ $value = replace "SELECTOR" . $text }}{{ end }}
 {{- else if eq $kind "limit" }}{{ $value = include "etcd-monitor.limit" (append (splitList "=" $text) ($site.limits | default dict)) }}
-{{- else }}{{ range $site.keep }}{{ $value = print $value (replace "LABEL" . $text) }}{{ end }}
+{{- else }}
+{{- range $site.keep }}{{ if not (has . $.without) }}{{ $value = print $value (replace "LABEL" . $text) }}{{ end }}{{ end }}
 {{- end }}
 {{- $form = replace $slot $value $form }}
 {{- end }}
 {{- $form }}
 {{- end }}
 
-{{/* Returns a limit of the native rules as a number. Takes its name, its default and the configured limits. */}}
+{{/*
+Returns a limit of the native rules as a number. Takes its name, its default and the configured limits. As in
+internal/config/thresholds.go, the default of a warning or critical limit yields to the other one.
+*/}}
 {{- define "etcd-monitor.limit" -}}
 {{- $name := index . 0 }}
-{{- $given := dig $name (index . 1) (index . 2) | toString }}
-{{- $number := trimSuffix "ms" $given | trimSuffix "s" }}
+{{- $limit := index . 1 }}
+{{- $given := dict }}
+{{- range $key, $value := index . 2 }}
+{{- $number := toString $value | trimSuffix "ms" | trimSuffix "s" }}
 {{- if le (float64 $number) 0.0 }}
-{{- fail (printf "\n\nconfig.prometheus.native_limits.%s: %s is not a positive number or a duration in s or ms.\n" $name $given) }}
+{{- fail (printf "\n\nconfig.prometheus.native_limits.%s: %v is not a positive number or a duration in s or ms.\n" $key $value) }}
 {{- end }}
-{{- if hasSuffix "ms" $given }}{{ divf $number 1000 }}{{ else }}{{ $number }}{{ end }}
+{{- $_ := set $given $key (ternary (divf $number 1000) $number (hasSuffix "ms" (toString $value))) }}
+{{- end }}
+
+{{- $pair := regexReplaceAll "_(warning|critical)$" $name "" }}
+{{- with get $given (print $pair "_warning") }}{{ $limit = maxf $limit . }}{{ end }}
+{{- with get $given (print $pair "_critical") }}{{ $limit = minf $limit . }}{{ end }}
+{{- get $given $name | default $limit }}
 {{- end }}
 
 {{/* Returns labels for groupBy or equal, replacing "cluster" with the site's labels. Takes the root and the list. */}}
@@ -89,7 +112,22 @@ compares the two.
 {{/* Returns the rule groups in .file, for a PrometheusRule. The API server's rules also need .quota. */}}
 {{- define "etcd-monitor.groups" -}}
 {{- $values := .root.Values }}
-{{- $text := include "etcd-monitor.fill" . }}
+{{- $isNative := eq .file "files/etcd-native.rules.yml" }}
+{{- $isAPIServer := eq .file "files/etcd-apiserver.rules.yml" }}
+{{- $isDisks := eq .file "files/data-volume.yml" }}
+
+{{- /*
+The targets of the API server and of etcd lack the control plane's labels, so their alerts get them as constants. A
+constant cannot also be a kept label, because the rules join alerts with series. Unscoped native rules have other clusters.
+*/}}
+{{- $labels := dict }}
+{{- if and (ne (include "etcd-monitor.preset" .root) "external") (or $isAPIServer (and $isNative $values.prometheusOperator.ownClustersOnly)) }}
+{{- range $name, $value := include "etcd-monitor.keptLabels" (list .root $values.config.etcd) | fromYaml }}
+{{- $_ := set $labels $name (replace "{{" `{{ "{{" }}` $value) }}
+{{- end }}
+{{- end }}
+
+{{- $text := include "etcd-monitor.fill" (dict "root" .root "file" .file "without" (keys $labels)) }}
 {{- with .quota }}{{ $text = replace "vector(0)" (printf "vector(%s)" .) $text }}{{ end }}
 {{- with $values.prometheusOperator.runbooks }}
 {{- $text = replace "https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/" (print (trimSuffix "/" .) "/") $text }}
@@ -99,11 +137,10 @@ compares the two.
 {{- end }}
 
 {{- /* An AlertmanagerConfig applies only to alerts whose namespace label matches its own namespace. */}}
-{{- $labels := dict }}
 {{- $site := include "etcd-monitor.site" .root | fromYaml }}
 {{- if $values.alertmanager.receivers }}
-{{- $labels = dict "namespace" .root.Release.Namespace }}
-{{- $fromOurPods := and (eq .file "files/etcd-monitor.rules.yml") (not (has "namespace" $site.ofClusters)) }}
+{{- $_ := set $labels "namespace" .root.Release.Namespace }}
+{{- $fromOurPods := not (or $isNative $isAPIServer (has "namespace" $site.ofClusters)) }}
 {{- if or (eq $site.cluster "namespace") (and (has "namespace" $site.keep) (not $fromOurPods)) }}
 {{- fail "\n\nalertmanager.receivers labels every alert with this release's namespace, which would overwrite the namespace label used in config.prometheus.\nCopy your label to a different name, or use alertmanager.config.\n" }}
 {{- end }}
@@ -114,14 +151,13 @@ compares the two.
 {{- $_ := set $labels "etcd_monitor_release" (include "etcd-monitor.release" .root) }}
 {{- /* kube-prometheus-stack groups and inhibits by namespace, so it treats all alerts without that label as related. */}}
 {{- if not (has "namespace" (append $site.keep $site.cluster)) }}{{ $_ := set $labels "namespace" .root.Release.Namespace }}{{ end }}
-{{- if ne .file "files/etcd-apiserver.rules.yml" }}
-{{- include "etcd-monitor.scope" (dict "root" .root "groups" $rules.groups "native" (eq .file "files/etcd-native.rules.yml")) }}
+{{- if not $isAPIServer }}{{ include "etcd-monitor.scope" (dict "root" .root "groups" $rules.groups "native" $isNative) }}{{ end }}
 {{- end }}
-{{- end }}
+{{- if $isDisks }}{{ include "etcd-monitor.disks.apply" (dict "root" .root "rules" (first $rules.groups).rules) }}{{ end }}
 
 {{- $page := dig "api" "external_url" "" $values.config | trimSuffix "/" }}
 {{- include "etcd-monitor.commandsInPods" (dict "root" .root "groups" $rules.groups) }}
-{{- if eq .file "files/etcd-native.rules.yml" }}{{ include "etcd-monitor.commandsOnPlatforms" (dict "root" .root "groups" $rules.groups) }}{{ end }}
+{{- if or $isNative $isDisks }}{{ include "etcd-monitor.commandsOnPlatforms" (dict "root" .root "groups" $rules.groups) }}{{ end }}
 {{- range $rules.groups }}{{ range .rules }}{{ if .alert }}
 {{- $_ := merge .labels $labels }}
 {{- if $page }}{{ $_ := set .annotations "status_url" (print $page .annotations.status_url) }}

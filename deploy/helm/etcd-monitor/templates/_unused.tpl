@@ -29,7 +29,7 @@ may work. NOTES.txt shows them, and so do comments among the objects, because he
 {{- if $v.endpoints }}
 WARNING: endpoints has no effect, because {{ $section }} or extraArgs says where etcd is.
 {{- end }}
-{{- else if and (omit ($v.config.etcd | default dict) "data_volume") (not $v.endpoints) }}
+{{- else if and $config.etcd (not $v.endpoints) }}
 WARNING: config.etcd has no address, so the pods look for etcd on localhost: set endpoints.
 {{- end }}
 {{- if and $names (ne ($v.clusterName | default "default") "default") (not (has $v.clusterName $names)) }}
@@ -46,6 +46,13 @@ WARNING: endpoints applies to all clusters of this preset, so one etcd is monito
 {{- end }}
 {{- if and $place ($v.networkPolicy | default dict).from }}
 WARNING: networkPolicy.from has no effect on the pods of a preset, which use the node's network.
+{{- end }}
+{{- if and $place $v.topologySpreadConstraints }}
+WARNING: topologySpreadConstraints has no effect with a preset, which has a pod on each of etcd's nodes.
+{{- end }}
+{{- $user := merge (dict) $v.securityContext $v.podSecurityContext | dig "runAsUser" $place.user }}
+{{- if and $place (not $v.tls.secretName) (ne (int $user) (int $place.user)) }}
+WARNING: runAsUser is {{ int $user }}, but etcd's key on the nodes belongs to the user {{ $place.user }}: unless you have made it readable, set tls.secretName.
 {{- end }}
 {{- if $place }}
 {{- /* These pods do without the cluster's DNS, because it may fail along with etcd. */}}
@@ -81,10 +88,8 @@ WARNING: config.alerts.{{ $key }} has no effect on the chart's routes: {{ $advic
 {{- range $key, $_ := pick $alerts "dedup_window" "no_paging" "repeat_interval" }}
 WARNING: config.alerts.{{ $key }} has no effect without alertmanager.receivers.
 {{- end }}
-{{- range list "formatSlack" "labels" }}
-{{- if get $alertmanager . }}
-WARNING: alertmanager.{{ . }} has no effect without alertmanager.receivers.
-{{- end }}
+{{- if $alertmanager.labels }}
+WARNING: alertmanager.labels has no effect without alertmanager.receivers.
 {{- end }}
 {{- end }}
 {{- if and $alertmanager.namespace (not $alertmanager.config) }}
@@ -94,14 +99,8 @@ WARNING: alertmanager.namespace has no effect without alertmanager.config.
 
 {{- define "etcd-monitor.unused.rules" -}}
 {{- $config := .Values.config }}
-{{- $advice := `use the alerts of node_exporter's mixin, or apply the output of "etcd-monitor render prometheusrule data-volume"` }}
-{{- if ($config.etcd).data_volume }}
-WARNING: config.etcd.data_volume has no effect on the chart's rules: {{ $advice }}.
-{{- end }}
-{{- range $i, $cluster := $config.clusters }}
-{{- if .data_volume }}
-WARNING: config.clusters[{{ $i }}].data_volume has no effect on the chart's rules: {{ $advice }}.
-{{- end }}
+{{- if and ($config.etcd).data_volume (or $config.clusters (not (include "etcd-monitor.exporter" .))) }}
+WARNING: config.etcd.data_volume has no effect with config.clusters or preset=managed.
 {{- end }}
 
 {{- $ofAlertmanager := `\{\{([^}]*[\s(|$])?\.(Alerts|Annotations|Common(Labels|Annotations)|GroupLabels|Receiver|Status|StartsAt|EndsAt|GeneratorURL)\b` }}

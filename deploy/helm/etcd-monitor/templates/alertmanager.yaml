@@ -121,7 +121,7 @@ metadata:
   name: {{ include "etcd-monitor.name" $ }}-alertmanager
   namespace: {{ $.Values.alertmanager.namespace | default $.Release.Namespace | toYaml }}
   labels:
-    {{- include "etcd-monitor.selector" $ | nindent 4 }}
+    {{- include "etcd-monitor.labels" $ | nindent 4 }}
 stringData:
   # The operator mounts the whole Secret here, but the configuration somewhere else.
   alertmanager.yaml: |

@@ -8,14 +8,18 @@
 {{- $hostFiles := and $onNodes (not .Values.tls.secretName) }}
 {{- $hostVolume := or (and (empty .Values.backup.volume) (empty .Values.backup.address)) (hasKey .Values.backup.volume "hostPath") }}
 {{- $user := ternary 0 65532 (or $hostFiles $hostVolume) | int }}
+{{- $options := dict "root" . "user" $user "keepUser" (eq $user 0) }}
+{{- /* The key does not belong to the user of the job. */}}
+{{- if and $hostFiles $place.user }}{{ $_ := set $options "capabilities" (list "DAC_READ_SEARCH") }}{{ end }}
+{{- $security := include "etcd-monitor.security" $options | fromYaml }}
 apiVersion: batch/v1
 kind: CronJob
 metadata:
   name: {{ include "etcd-monitor.name.backup" . }}
   namespace: {{ toYaml .Release.Namespace }}
   labels:
-    app.kubernetes.io/name: {{ include "etcd-monitor.fit" (list 63 (print (include "etcd-monitor.application" .) "-backup")) }}
-    app.kubernetes.io/instance: {{ toYaml .Release.Name }}
+    {{- $application := include "etcd-monitor.fit" (list 63 (print (include "etcd-monitor.application" .) "-backup")) }}
+    {{- set (include "etcd-monitor.labels" . | fromYaml) "app.kubernetes.io/name" $application | toYaml | nindent 4 }}
 spec:
   schedule: {{ .Values.backup.schedule | quote }}
   concurrencyPolicy: Forbid
@@ -32,7 +36,7 @@ spec:
           - action: FailJob
             onExitCodes: {operator: In, values: [3]}
       template:
-        {{- $labels := include "etcd-monitor.forJobs" (list .Values.podLabels .Values.podAnnotations) | fromJson }}
+        {{- $labels := include "etcd-monitor.forJobs" (list (merge (dict) (.Values.podLabels | default dict) .Values.commonLabels) .Values.podAnnotations) | fromJson }}
         {{- $annotations := include "etcd-monitor.forJobs" (list .Values.podAnnotations .Values.podAnnotations) | fromJson }}
         {{- if or $labels $annotations }}
         metadata:
@@ -52,12 +56,6 @@ spec:
           {{- end }}
           {{- if $onNodes }}
           hostNetwork: true
-          affinity:
-            nodeAffinity:
-              requiredDuringSchedulingIgnoredDuringExecution:
-                nodeSelectorTerms:
-                  - matchExpressions:
-                      - {key: {{ $place.node }}, operator: Exists}
           tolerations:
             - operator: Exists
           {{- else }}
@@ -66,17 +64,17 @@ spec:
             {{- toYaml . | nindent 12 }}
           {{- end }}
           {{- end }}
+          {{- /* A rule that keeps the exporters apart could keep the job off every node. */}}
+          {{- with pick (include "etcd-monitor.affinity" . | fromYaml) "nodeAffinity" }}
+          affinity:
+            {{- toYaml . | nindent 12 }}
+          {{- end }}
           {{- with .Values.backup.nodeSelector }}
           nodeSelector:
             {{- toYaml . | nindent 12 }}
           {{- end }}
           securityContext:
-            {{- include "etcd-monitor.user" (list . $user) | nindent 12 }}
-            seccompProfile: {type: RuntimeDefault}
-            {{- with .Values.seLinuxOptions }}
-            seLinuxOptions:
-              {{- toYaml . | nindent 14 }}
-            {{- end }}
+            {{- toYaml $security.pod | nindent 12 }}
           containers:
             {{- $config := include "etcd-monitor.config" . | fromYaml }}
             {{- range $config.clusters | default (list $config.etcd) }}
@@ -92,17 +90,14 @@ spec:
               args: [ctl, --config.file=/etc/etcd-monitor/config/etcd-monitor.yml, {{ printf "--cluster=%s" $cluster | toJson }}, snapshot, save, --keep={{ $.Values.backup.keep }}{{ if $.Values.backup.census }}, --census{{ end }}{{ if $.Values.backup.address }}, --work-dir=/backup{{ end }}]
               workingDir: / # only the user of the image may enter its own
               {{- with include "etcd-monitor.keys" $ }}{{ . | nindent 14 }}{{ end }}
+              {{- with $.Values.extraEnv }}
+              env:
+                {{- toYaml . | nindent 16 }}
+              {{- end }}
               resources:
                 {{- toYaml $.Values.backup.resources | nindent 16 }}
               securityContext:
-                allowPrivilegeEscalation: false
-                readOnlyRootFilesystem: true
-                {{- if and $hostFiles $place.user }}
-                # The key does not belong to the user of the job.
-                capabilities: {drop: [ALL], add: [DAC_READ_SEARCH]}
-                {{- else }}
-                capabilities: {drop: [ALL]}
-                {{- end }}
+                {{- toYaml $security.container | nindent 16 }}
               volumeMounts:
                 {{- include "etcd-monitor.mounts" $ | nindent 16 }}
                 - {name: backup, mountPath: /backup}

@@ -10,7 +10,7 @@ metadata:
   name: {{ include "etcd-monitor.name.dashboards" $ }}-{{ trimSuffix ".json" $file }}
   namespace: {{ $.Values.dashboards.namespace | default $.Release.Namespace | toYaml }}
   labels:
-    {{- mergeOverwrite (include "etcd-monitor.selector" $ | fromYaml) $.Values.dashboards.labels | toYaml | nindent 4 }}
+    {{- mergeOverwrite (include "etcd-monitor.labels" $ | fromYaml) $.Values.dashboards.labels | toYaml | nindent 4 }}
   {{- with $.Values.dashboards.annotations }}
   annotations:
     {{- toYaml . | nindent 4 }}

@@ -1,7 +1,7 @@
 {{- include "etcd-monitor.defaults" . -}}
 {{- if .Values.operator.enabled }}
 {{- $name := include "etcd-monitor.name" . }}
-{{- $labels := include "etcd-monitor.selector" . | fromYaml }}
+{{- $labels := include "etcd-monitor.labels" . | fromYaml }}
 {{- if and .Values.operator.crds (not (include "etcd-monitor.rival" (list . "CustomResourceDefinitions"))) }}
 {{- range $file, $_ := .Files.Glob "files/crds/*.yaml" }}
 {{- $crd := $.Files.Get $file | fromYaml }}
@@ -10,6 +10,7 @@
 ---
 {{- /* Deleting a CRD would delete all its custom resources. */}}
 {{- $_ := set $crd.metadata.annotations "helm.sh/resource-policy" "keep" }}
+{{- with $.Values.commonLabels }}{{ $_ := set $crd.metadata "labels" . }}{{ end }}
 {{ toYaml $crd }}
 {{- /* Helm rejects an object owned by another release, even an uninstalled one. An identical CRD is reused as it is. */}}
 {{- else if ne (toJson $found.spec.versions) (toJson $crd.spec.versions) }}

@@ -16,6 +16,10 @@ state of its alerts. internal/alerting/rulefile/prometheusrule.go has the same l
 {{- if .Values.prometheusOperator.nativeRules }}
 {{- $_ := set $bySuffix "-native" (include "etcd-monitor.groups" (dict "root" . "file" "files/etcd-native.rules.yml") | fromYamlArray) }}
 {{- end }}
+{{- /* Not "-data-volume": a site may have applied the output of "render" under that name, and Helm would refuse the upgrade. */}}
+{{- if include "etcd-monitor.disks" . | fromJsonArray }}
+{{- $_ := set $bySuffix "-disks" (include "etcd-monitor.groups" (dict "root" . "file" "files/data-volume.yml") | fromYamlArray) }}
+{{- end }}
 
 {{- $common := dict "root" . }}
 {{- if $scoped }}

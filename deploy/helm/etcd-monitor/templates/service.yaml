@@ -9,8 +9,7 @@ metadata:
   name: {{ include "etcd-monitor.name.service" . | toYaml }}
   namespace: {{ toYaml .Release.Namespace }}
   labels:
-    {{- include "etcd-monitor.selector" . | nindent 4 }}
-    app.kubernetes.io/part-of: etcd-monitor
+    {{- set (include "etcd-monitor.labels" . | fromYaml) "app.kubernetes.io/part-of" "etcd-monitor" | toYaml | nindent 4 }}
 spec:
   selector:
     {{- include "etcd-monitor.selector" . | nindent 4 }}

@@ -10,6 +10,7 @@
 {{- fail "\n\nconfig.api.auth.reading requires Prometheus to authenticate: set prometheusOperator.endpoint.authorization, basicAuth, oauth2, or a client certificate in tlsConfig.\n" }}
 {{- end }}
 {{- $site := include "etcd-monitor.site" . | fromYaml }}
+{{- $onNodes := include "etcd-monitor.place" . | fromYaml }}
 {{- $ours := prepend $site.ofClusters $site.cluster | join "|" }}
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
@@ -35,6 +36,10 @@ spec:
       metricRelabelings:
         - {action: labelmap, regex: exported_({{ $ours }}|member|endpoint|service)}
         - {action: labeldrop, regex: exported_({{ $ours }}|member|endpoint|service)}
+        {{- if $onNodes }}
+        # Only the series up needs the label that is added below.
+        - {action: labeldrop, regex: etcd_node}
+        {{- end }}
         {{- with $endpoint.metricRelabelings }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -52,6 +57,10 @@ spec:
           sourceLabels: [__meta_kubernetes_pod_controller_kind, __meta_kubernetes_pod_node_name]
           regex: DaemonSet;(.+)
           targetLabel: instance
+        {{- if $onNodes }}
+        # The node's address, by which the disk alerts find its node_exporter.
+        - {action: replace, sourceLabels: [__address__], regex: "(.+):[0-9]+", targetLabel: etcd_node}
+        {{- end }}
         {{- with $endpoint.relabelings }}
         {{- toYaml . | nindent 8 }}
         {{- end }}

@@ -12,7 +12,7 @@ metadata:
   name: {{ $name }}
   namespace: {{ toYaml .Release.Namespace }}
   labels:
-    {{- include "etcd-monitor.selector" . | nindent 4 }}
+    {{- include "etcd-monitor.labels" . | nindent 4 }}
   annotations:
     helm.sh/resource-policy: keep # helm uninstall leaves the history
 spec:

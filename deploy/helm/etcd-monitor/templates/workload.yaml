@@ -4,9 +4,10 @@
 {{- $onNodes := not (empty $place) }}
 {{- $hostFiles := and $onNodes (not .Values.tls.secretName) }}
 {{- $user := ternary $place.user 65532 $hostFiles | int }}
+{{- $security := include "etcd-monitor.security" (dict "root" . "user" $user) | fromYaml }}
 {{- $file := .Values.storage.file }}
-{{- if and $file.enabled $onNodes $user (not $file.volume) }}
-{{- fail "\n\nHistory cannot be stored on the node if you use Talos or tls.secretName: set storage.file.volume, or use storage.postgresql.\n" }}
+{{- if and $file.enabled $onNodes $security.pod.runAsNonRoot (not $file.volume) }}
+{{- fail "\n\nHistory cannot be stored on the node if you use Talos, tls.secretName or runAsUser: set storage.file.volume, or use storage.postgresql.\n" }}
 {{- end }}
 {{- $access := .Values.access }}
 {{- if and $access.webConfig (not $access.secretName) }}
@@ -34,6 +35,7 @@
 {{- end }}
 {{- include "etcd-monitor.apart.exporter" . }}
 {{- $configFile := ternary "/etc/etcd-monitor/clusters/current/etcd-monitor.yml" "/etc/etcd-monitor/config/etcd-monitor.yml" (not (empty $operator.enabled)) }}
+{{- $selector := include "etcd-monitor.selector" . | fromYaml }}
 apiVersion: apps/v1
 kind: {{ ternary "DaemonSet" "Deployment" $onNodes }}
 metadata:
@@ -61,8 +63,8 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "etcd-monitor.selector" . | nindent 8 }}
-        {{- merge (dict) (.Values.podLabels | default dict) (dict "app.kubernetes.io/part-of" "etcd-monitor") | toYaml | nindent 8 }}
+        {{- $labels := merge (dict) $selector (.Values.podLabels | default dict) (dict "app.kubernetes.io/part-of" "etcd-monitor") }}
+        {{- merge $labels .Values.commonLabels | toYaml | nindent 8 }}
       {{- $annotations := deepCopy (.Values.podAnnotations | default dict) }}
       {{- if $operator.enabled }}
       {{- /* Without this, kubectl exec reports the chosen container on standard error, where "token" prints the line for the tokens file. */}}
@@ -101,20 +103,17 @@ spec:
       {{- end }}
       {{- if $onNodes }}
       hostNetwork: true
-      affinity:
-        nodeAffinity:
-          requiredDuringSchedulingIgnoredDuringExecution:
-            nodeSelectorTerms:
-              - matchExpressions:
-                  - {key: {{ $place.node }}, operator: Exists}
       {{- else }}
       topologySpreadConstraints:
-        - maxSkew: 1
-          topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels:
-              {{- include "etcd-monitor.selector" . | nindent 14 }}
+        {{- $apart := dict "maxSkew" 1 "topologyKey" "kubernetes.io/hostname" "whenUnsatisfiable" "ScheduleAnyway" }}
+        {{- range .Values.topologySpreadConstraints | default (list $apart) }}
+        {{- /* Without a selector, a constraint would count no pods. */}}
+        {{- set (deepCopy .) "labelSelector" (.labelSelector | default (dict "matchLabels" $selector)) | list | toYaml | nindent 8 }}
+        {{- end }}
+      {{- end }}
+      {{- with include "etcd-monitor.affinity" . | fromYaml }}
+      affinity:
+        {{- toYaml . | nindent 8 }}
       {{- end }}
       {{- with .Values.nodeSelector }}
       nodeSelector:
@@ -131,17 +130,13 @@ spec:
         {{- if $hostFiles }}
         # The owner of the key on the node. All capabilities are dropped.
         {{- end }}
-        {{- include "etcd-monitor.user" (list . $user) | nindent 8 }}
-        seccompProfile: {type: RuntimeDefault}
-        {{- with .Values.seLinuxOptions }}
-        seLinuxOptions:
-          {{- toYaml . | nindent 10 }}
-        {{- end }}
+        {{- toYaml $security.pod | nindent 8 }}
       {{- if $operator.enabled }}
       initContainers:
         # Writes the configuration without EtcdClusters, so that etcd-monitor can start.
         - name: prepare
           {{- include "etcd-monitor.sidecar" . | nindent 10 }}
+          securityContext: {{ toJson $security.container }}
           args:
             - --prepare
             {{- include "etcd-monitor.sidecar.files" . | nindent 12 }}
@@ -167,16 +162,19 @@ spec:
             {{- with .Values.extraArgs }}{{ toYaml . | nindent 12 }}{{ end }}
           # Commands in kubectl exec find the configuration, the exporter, and a directory for their files.
           env:
+            {{- $replaced := dict }}
+            {{- range .Values.extraEnv }}{{ $_ := set $replaced .name true }}{{ end }}
             - {name: ETCD_MONITOR_CONFIG_FILE, value: {{ $configFile }}}
             - {name: ETCD_MONITOR_WEB_LISTEN_ADDRESS, value: ":{{ .Values.port }}"}
-            {{- if not (.Values.config.monitoring).exporter_group }}
+            {{- if not (or (.Values.config.monitoring).exporter_group $replaced.ETCD_MONITOR_EXPORTER_GROUP) }}
             # A pod on a node that is booting does not page while another pod sees etcd.
             - {name: ETCD_MONITOR_EXPORTER_GROUP, value: {{ print .Release.Namespace "/" (include "etcd-monitor.name" .) | toJson }}}
             {{- end }}
-            {{- if ((.Values.resources).limits).memory }}
+            {{- if and ((.Values.resources).limits).memory (not $replaced.GOMEMLIMIT) }}
             # Near its limit, Go then collects garbage sooner instead of being killed.
             - {name: GOMEMLIMIT, valueFrom: {resourceFieldRef: {resource: limits.memory, divisor: "1"}}}
             {{- end }}
+            {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
           workingDir: /tmp
           {{- with include "etcd-monitor.keys" . }}{{ . | nindent 10 }}{{ end }}
           ports:
@@ -195,9 +193,7 @@ spec:
           resources:
             {{- toYaml .Values.resources | nindent 12 }}
           securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
+            {{- toYaml $security.container | nindent 12 }}
           volumeMounts:
             {{- include "etcd-monitor.mounts" . | nindent 12 }}
             - {name: tmp, mountPath: /tmp}
@@ -211,6 +207,7 @@ spec:
             - {name: clusters, mountPath: /etc/etcd-monitor/clusters, readOnly: true}
         - name: operator
           {{- include "etcd-monitor.sidecar" . | nindent 10 }}
+          securityContext: {{ toJson $security.container }}
           args:
             {{- include "etcd-monitor.sidecar.files" . | nindent 12 }}
             - --exporter.url={{ ternary "https" "http" $access.tls }}://localhost:{{ .Values.port }}
