@@ -45,12 +45,19 @@ func customList(a config.Alerts, key string) []*yaml.Node {
 
 // addCustomDefinitions adds the site's receivers and time intervals. It runs after all edits of the bundled
 // entries, so that the site's settings pass unchanged.
-func (r *renderer) addCustomDefinitions() {
+func (r *renderer) addCustomDefinitions(messages map[string]*yaml.Node) {
 	receivers := yamlnode.Get(r.root, "receivers")
 	if filecheck.NamesMailServer(r.alerts.CustomRoutes().Top) && r.alerts.Email.Enabled {
 		r.confineMailSettings(receivers.Content)
 	}
-	receivers.Content = append(receivers.Content, customList(r.alerts, "receivers")...)
+
+	for _, receiver := range customList(r.alerts, "receivers") {
+		// A dead man's switch would take a resolution for a sign of life.
+		if yamlnode.Text(receiver, "name") != r.watchdogReceiver() {
+			addMessages(receiver, messages)
+		}
+		receivers.Content = append(receivers.Content, receiver)
+	}
 
 	if intervals := customList(r.alerts, "time_intervals"); len(intervals) > 0 {
 		yamlnode.Set(r.root, "time_intervals", yamlnode.Sequence(intervals...))

@@ -181,7 +181,7 @@ receivers:
       - &mail {to: a@example.com, smarthost: "relay:25", require_tls: false, text: '{{ .CommonLabels.cluster }}'}
       - {<<: *mail, to: b@example.com}
       - *mail
-    slack_configs: [{api_url_file: /own}]
+    slack_configs: [{api_url_file: /own, text: Ours}]
 `
 	alerts := slackAndPager + "\n  email: {enabled: true, smtp_server: mail, from: f@example.com, to: [t@example.com]}"
 	d := renderRoutes(t, alerts, routes, promql.Site{ClusterLabel: "etcd"})

@@ -71,13 +71,15 @@ func Render(files fs.FS, a config.Alerts, o Options) (*Delivery, error) {
 		return nil, fmt.Errorf("alertmanager.yml: %w", err)
 	}
 
+	messages := bundledMessages(r.root) // before the receivers of unused channels are removed
+
 	r.configureGlobal()
 	r.configureRoutes()
 	r.addDemotedRoute()
 	r.addNoPagingRoutes()
 	r.addCustomCatchAll()
 	r.configureReceivers()
-	r.addCustomDefinitions()
+	r.addCustomDefinitions(messages)
 	if len(r.inlineSecretKeys) > 0 {
 		return nil, fmt.Errorf("%w (%s)", ErrSecrets, strings.Join(r.inlineSecretKeys, ", "))
 	}
