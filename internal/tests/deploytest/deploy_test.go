@@ -157,7 +157,7 @@ const chart = "helm/etcd-monitor"
 // A chart cannot read files outside its directory, so it contains copies.
 func TestChartCopiesMatchBundledFiles(t *testing.T) {
 	kept := map[string]bool{ // its own
-		"presets.yaml": true, "slack.yaml": true, "crds/etcd.clay.io_etcdclusters.yaml": true, "crds/etcd.clay.io_etcdinspections.yaml": true,
+		"presets.yaml": true, "crds/etcd.clay.io_etcdclusters.yaml": true, "crds/etcd.clay.io_etcdinspections.yaml": true,
 	}
 	for name, text := range forms(t) {
 		kept[name] = true

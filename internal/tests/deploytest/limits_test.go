@@ -120,13 +120,14 @@ func largestValues(t *testing.T, count int) []string {
 		clusters = append(clusters, object{"name": name, "endpoints": endpoints, "labels": labels})
 	}
 
-	slack := object{"slackConfigs": []object{{"channel": "etcd"}}}
+	several := []object{{}, {}, {}}
+	channels := object{"slackConfigs": several, "pagerdutyConfigs": several, "emailConfigs": several}
 	file := filepath.Join(t.TempDir(), "values.json")
 	writeJSON(t, file, object{
 		"preset": "external", "fullnameOverride": longName,
 		"apiServer":          object{"quota": "8GiB"},
 		"backup":             object{"enabled": true, "address": "s3://bucket", "secretName": longName},
-		"alertmanager":       object{"formatSlack": true, "receivers": object{"critical": slack, "warning": slack, "info": slack}},
+		"alertmanager":       object{"formatSlack": true, "receivers": object{"critical": channels, "warning": channels, "info": channels}},
 		"prometheusOperator": object{"enabled": true, "nativeRules": true, "runbooks": longURL, "grafana": longURL},
 		"config": object{
 			"clusters":   clusters,

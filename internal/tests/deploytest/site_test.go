@@ -24,7 +24,7 @@ import (
 // forms returns the files that the chart fills for a site, by their names below files/.
 func forms(t *testing.T) map[string][]byte {
 	t.Helper()
-	all := map[string][]byte{"alertmanager.yml": read(t, "../rules/alertmanager.yml"), "commands.yaml": substitutes(t)}
+	all := map[string][]byte{"alertmanager.yml": read(t, "../rules/alertmanager.yml"), "commands.yaml": substitutes(t), "messages.yaml": messagesForm(t)}
 	for _, name := range append([]string{rulefile.DataVolume}, rules.Names...) {
 		form, err := rules.Form(name)
 		etcdtest.OK(t, err)

@@ -100,15 +100,10 @@ spec:
     {{- end }}
   receivers:
     - name: nobody
+    {{- with include "etcd-monitor.messages.add" (list $ $receivers) }}
+    # {{ . }}
+    {{- end }}
     {{- range $name, $channels := $receivers }}
-    {{- if and $.Values.alertmanager.formatSlack $channels }}
-    {{- range $channel := $channels.slackConfigs }}
-    {{- range $key, $value := include "etcd-monitor.fill" (dict "root" $ "file" "files/slack.yaml") | fromYaml }}
-    {{- /* merge would overwrite sendResolved: false. */}}
-    {{- if not (hasKey $channel $key) }}{{ $_ := set $channel $key $value }}{{ end }}
-    {{- end }}
-    {{- end }}
-    {{- end }}
     - name: {{ $name }}
       {{- with $channels }}{{ toYaml . | nindent 6 }}{{ end }}
     {{- end }}
