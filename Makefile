@@ -156,9 +156,9 @@ KUBERNETES = kubernetes=$$(tools/kubernetes.sh $(KUBERNETES_RELEASE)); crds=$$(t
 test-kubernetes: test-programs ## test the chart on a real control plane (a 15-minute build, or set KUBERNETES_RELEASE=1.34); SHORT=1 skips load tests
 	$(KUBERNETES) ETCDTEST_NO_LOAD=$(SHORT) $(call tier,kubernetes) -v $(if $(SHORT),-apart -p 3) ./internal/tests/deploytest -- -vet off
 
-test-operator: test-programs ## test the Kubernetes guide on the real Prometheus Operator (ten minutes once built); accepts KUBERNETES_RELEASE
+test-operator: test-programs ## test the Kubernetes guide, messages and disk alerts on the real Prometheus Operator (20 minutes once built); accepts KUBERNETES_RELEASE
 	@for t in prometheus-operator prometheus alertmanager amtool; do tools/build.sh $$t; done
-	$(KUBERNETES) $(ALL_TIERS) ETCD_MONITOR_TEST_OPERATOR=1 $(GO) test -count 1 -v -timeout 40m -run '^TestGuideOnOperator$$' ./internal/tests/deploytest
+	$(KUBERNETES) $(ALL_TIERS) ETCD_MONITOR_TEST_OPERATOR=1 $(GO) test -count 1 -v -timeout 40m -run 'OnOperator$$' ./internal/tests/deploytest
 
 ##@ Generated files
 manifests: ## generate deploy/kubernetes/*.yaml from the chart

@@ -6,8 +6,8 @@ kind: NetworkPolicy
 metadata:
   name: etcd-monitor
   labels:
-    app.kubernetes.io/name: etcd-monitor
     app.kubernetes.io/instance: etcd-monitor
+    app.kubernetes.io/name: etcd-monitor
 spec:
   podSelector:
     matchLabels:
@@ -23,8 +23,8 @@ kind: PodDisruptionBudget
 metadata:
   name: etcd-monitor
   labels:
-    app.kubernetes.io/name: etcd-monitor
     app.kubernetes.io/instance: etcd-monitor
+    app.kubernetes.io/name: etcd-monitor
 spec:
   maxUnavailable: 1
   selector:
@@ -38,8 +38,8 @@ kind: ConfigMap
 metadata:
   name: etcd-monitor
   labels:
-    app.kubernetes.io/name: etcd-monitor
     app.kubernetes.io/instance: etcd-monitor
+    app.kubernetes.io/name: etcd-monitor
 data:
   etcd-monitor.yml: |
     clusters:
@@ -59,8 +59,8 @@ kind: Service
 metadata:
   name: etcd-monitor
   labels:
-    app.kubernetes.io/name: etcd-monitor
     app.kubernetes.io/instance: etcd-monitor
+    app.kubernetes.io/name: etcd-monitor
     app.kubernetes.io/part-of: etcd-monitor
 spec:
   selector:
@@ -75,8 +75,8 @@ kind: Deployment
 metadata:
   name: etcd-monitor
   labels:
-    app.kubernetes.io/name: etcd-monitor
     app.kubernetes.io/instance: etcd-monitor
+    app.kubernetes.io/name: etcd-monitor
 spec:
   selector:
     matchLabels:
@@ -90,8 +90,8 @@ spec:
   template:
     metadata:
       labels:
-        app.kubernetes.io/name: etcd-monitor
         app.kubernetes.io/instance: etcd-monitor
+        app.kubernetes.io/name: etcd-monitor
         app.kubernetes.io/part-of: etcd-monitor
       annotations:
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
@@ -99,19 +99,20 @@ spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
       topologySpreadConstraints:
-        - maxSkew: 1
+        - labelSelector:
+            matchLabels:
+              app.kubernetes.io/instance: etcd-monitor
+              app.kubernetes.io/name: etcd-monitor
+          maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels:
-              app.kubernetes.io/name: etcd-monitor
-              app.kubernetes.io/instance: etcd-monitor
       securityContext:
-        runAsUser: 65532
+        fsGroup: 65532
         runAsGroup: 65532
         runAsNonRoot: true
-        fsGroup: 65532
-        seccompProfile: {type: RuntimeDefault}
+        runAsUser: 65532
+        seccompProfile:
+          type: RuntimeDefault
       containers:
         - name: etcd-monitor
           image: ghcr.io/etcd-monitor/etcd-monitor:1.8.0
@@ -144,8 +145,10 @@ spec:
               memory: 64Mi
           securityContext:
             allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
             readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: config, mountPath: /etc/etcd-monitor/config, readOnly: true}
             - {name: tls, mountPath: /etc/etcd-monitor/tls, readOnly: true}

@@ -6,8 +6,8 @@ kind: ConfigMap
 metadata:
   name: etcd-monitor
   labels:
-    app.kubernetes.io/name: etcd-monitor
     app.kubernetes.io/instance: etcd-monitor
+    app.kubernetes.io/name: etcd-monitor
 data:
   etcd-monitor.yml: |
     clusters:
@@ -31,8 +31,8 @@ kind: Service
 metadata:
   name: etcd-monitor
   labels:
-    app.kubernetes.io/name: etcd-monitor
     app.kubernetes.io/instance: etcd-monitor
+    app.kubernetes.io/name: etcd-monitor
     app.kubernetes.io/part-of: etcd-monitor
 spec:
   selector:
@@ -47,8 +47,8 @@ kind: DaemonSet
 metadata:
   name: etcd-monitor
   labels:
-    app.kubernetes.io/name: etcd-monitor
     app.kubernetes.io/instance: etcd-monitor
+    app.kubernetes.io/name: etcd-monitor
 spec:
   selector:
     matchLabels:
@@ -62,8 +62,8 @@ spec:
   template:
     metadata:
       labels:
-        app.kubernetes.io/name: etcd-monitor
         app.kubernetes.io/instance: etcd-monitor
+        app.kubernetes.io/name: etcd-monitor
         app.kubernetes.io/part-of: etcd-monitor
     spec:
       automountServiceAccountToken: false
@@ -73,16 +73,18 @@ spec:
         nodeAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
             nodeSelectorTerms:
-              - matchExpressions:
-                  - {key: node-role.kubernetes.io/etcd, operator: Exists}
+            - matchExpressions:
+              - key: node-role.kubernetes.io/etcd
+                operator: Exists
       tolerations:
         - operator: Exists
       securityContext:
         # The owner of the key on the node. All capabilities are dropped.
-        runAsUser: 0
         runAsGroup: 0
         runAsNonRoot: false
-        seccompProfile: {type: RuntimeDefault}
+        runAsUser: 0
+        seccompProfile:
+          type: RuntimeDefault
       containers:
         - name: etcd-monitor
           image: ghcr.io/etcd-monitor/etcd-monitor:1.8.0
@@ -115,8 +117,10 @@ spec:
               memory: 64Mi
           securityContext:
             allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
             readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: config, mountPath: /etc/etcd-monitor/config, readOnly: true}
             - {name: ca-crt, mountPath: /etc/etcd-monitor/tls/ca.crt, readOnly: true}

@@ -23,6 +23,8 @@ spec:
       metricRelabelings:
         - {action: labelmap, regex: exported_(cluster|member|endpoint|service)}
         - {action: labeldrop, regex: exported_(cluster|member|endpoint|service)}
+        # Only the series up needs the label that is added below.
+        - {action: labeldrop, regex: etcd_node}
       relabelings:
         # The instance of a DaemonSet pod is its node. The pod's name would start
         # new series with every update.
@@ -31,3 +33,5 @@ spec:
           sourceLabels: [__meta_kubernetes_pod_controller_kind, __meta_kubernetes_pod_node_name]
           regex: DaemonSet;(.+)
           targetLabel: instance
+        # The node's address, by which the disk alerts find its node_exporter.
+        - {action: replace, sourceLabels: [__address__], regex: "(.+):[0-9]+", targetLabel: etcd_node}

@@ -6,8 +6,8 @@ kind: ConfigMap
 metadata:
   name: etcd-monitor
   labels:
-    app.kubernetes.io/name: etcd-monitor
     app.kubernetes.io/instance: etcd-monitor
+    app.kubernetes.io/name: etcd-monitor
 data:
   etcd-monitor.yml: |
     clusters:
@@ -32,8 +32,8 @@ kind: Service
 metadata:
   name: etcd-monitor
   labels:
-    app.kubernetes.io/name: etcd-monitor
     app.kubernetes.io/instance: etcd-monitor
+    app.kubernetes.io/name: etcd-monitor
     app.kubernetes.io/part-of: etcd-monitor
 spec:
   selector:
@@ -48,8 +48,8 @@ kind: DaemonSet
 metadata:
   name: etcd-monitor
   labels:
-    app.kubernetes.io/name: etcd-monitor
     app.kubernetes.io/instance: etcd-monitor
+    app.kubernetes.io/name: etcd-monitor
 spec:
   selector:
     matchLabels:
@@ -63,8 +63,8 @@ spec:
   template:
     metadata:
       labels:
-        app.kubernetes.io/name: etcd-monitor
         app.kubernetes.io/instance: etcd-monitor
+        app.kubernetes.io/name: etcd-monitor
         app.kubernetes.io/part-of: etcd-monitor
     spec:
       automountServiceAccountToken: false
@@ -74,17 +74,19 @@ spec:
         nodeAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
             nodeSelectorTerms:
-              - matchExpressions:
-                  - {key: node-role.kubernetes.io/control-plane, operator: Exists}
+            - matchExpressions:
+              - key: node-role.kubernetes.io/control-plane
+                operator: Exists
       tolerations:
         - operator: Exists
       securityContext:
         # The owner of the key on the node. All capabilities are dropped.
-        runAsUser: 60
+        fsGroup: 60
         runAsGroup: 60
         runAsNonRoot: true
-        fsGroup: 60
-        seccompProfile: {type: RuntimeDefault}
+        runAsUser: 60
+        seccompProfile:
+          type: RuntimeDefault
       containers:
         - name: etcd-monitor
           image: ghcr.io/etcd-monitor/etcd-monitor:1.8.0
@@ -117,8 +119,10 @@ spec:
               memory: 64Mi
           securityContext:
             allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
             readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: config, mountPath: /etc/etcd-monitor/config, readOnly: true}
             - {name: ca-crt, mountPath: /etc/etcd-monitor/tls/ca.crt, readOnly: true}

@@ -13,7 +13,7 @@ import (
 // enough: a mail program would show our HTML in place of the site's text. The chart's _messages.tpl has the same list.
 var bodyKeys = map[string][]string{
 	"slack_configs":     {"text", "pretext", "message_text"},
-	"pagerduty_configs": {"description", "details"},
+	"pagerduty_configs": {"description", "details.firing"},
 	"email_configs":     {"text", "html"},
 }
 
@@ -38,7 +38,12 @@ func bundledMessages(top *yaml.Node) map[string]*yaml.Node {
 func addMessages(receiver *yaml.Node, messages map[string]*yaml.Node) {
 	for integration, message := range messages {
 		for _, entry := range yamlnode.Present(yamlnode.Get(receiver, integration)) {
-			isSet := func(key string) bool { return yamlnode.Get(entry, key) != nil }
+			isSet := func(key string) bool {
+				if detail, ok := strings.CutPrefix(key, "details."); ok {
+					return yamlnode.Get(yamlnode.Get(entry, "details"), detail) != nil
+				}
+				return yamlnode.Get(entry, key) != nil
+			}
 			if !slices.ContainsFunc(bodyKeys[integration], isSet) {
 				addMissing(entry, message)
 				entry.Style = 0 // In flow style, the whole message would be one line.

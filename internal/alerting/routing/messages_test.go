@@ -113,3 +113,11 @@ func TestAdditionsWithoutChannelLoadTheMessage(t *testing.T) {
 		t.Errorf("the message or its templates are missing:\n%s", additions)
 	}
 }
+
+func TestOwnDetailIsNoBody(t *testing.T) {
+	const routes = "routes: [{receiver: team}]\nreceivers: [{name: team, pagerduty_configs: [{" + teamPager + ", details: {owner: dba}}]}]"
+	entry := firstEntry(t, renderRoutes(t, noConsole, routes, promql.Site{}).Config, "team", "pagerduty")
+	if details, _ := entry["details"].(map[string]any); details["owner"] != "dba" || details["firing"] == nil || entry["links"] == nil {
+		t.Errorf("the entry is %v", entry)
+	}
+}

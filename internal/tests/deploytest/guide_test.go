@@ -51,7 +51,7 @@ func TestGuideOnOperator(t *testing.T) {
 	k.addRelease(t, search)
 
 	alertmanager := k.runAlertmanager(t, teams)
-	p := k.runPrometheus(t, alertmanager, teams)
+	p := k.runPrometheus(t, alertmanager, teams, map[string][]object{})
 	etcdtest.Eventually(t, 3*startLimit, "the rules know all clusters, and the stack scrapes etcd", func() bool {
 		return len(p.query(t, "etcd_monitor:exporter_cluster")) == len(teams) && len(p.query(t, `up{job="kube-etcd"} == 1`)) == 3
 	})
@@ -265,7 +265,8 @@ func (k *controlPlane) runAlertmanager(t *testing.T, teams []*team) *alerttest.A
 }
 
 // runPrometheus changes only the paths and the discovery in the operator's files. The relabelling stays.
-func (k *controlPlane) runPrometheus(t *testing.T, alertmanager *alerttest.Alertmanager, teams []*team) *prometheus {
+// It adds etcd and the teams' pods to the targets, which are listed by namespace.
+func (k *controlPlane) runPrometheus(t *testing.T, alertmanager *alerttest.Alertmanager, teams []*team, targets map[string][]object) *prometheus {
 	t.Helper()
 	p := &prometheus{dir: t.TempDir()}
 
@@ -284,7 +285,6 @@ func (k *controlPlane) runPrometheus(t *testing.T, alertmanager *alerttest.Alert
 		}
 	}
 
-	targets := map[string][]object{}
 	for i := range 3 {
 		targets["kube-system"] = append(targets["kube-system"], k.discover(t, "kube-system", "kube-etcd", teams[0].etcd.Member(i).MetricsURL()))
 	}

@@ -61,7 +61,7 @@ func TestChartManagedPresetRejectsUnsupportedValues(t *testing.T) {
 		"prometheusOperator.enabled=auto": "there would be no alerts",
 		"backup.enabled=true":             "backup",
 		"operator.enabled=true":           "operator.enabled needs the exporter",
-		"config.alerts.routes.info={a}":   "config needs the exporter",
+		"config.alerts.routes.info={console}":   "config needs the exporter",
 		"clusterName=prod":                "clusterName needs the exporter",
 	} {
 		if _, err := templated(t, "", managedValues, value); err == nil || !regexp.MustCompile(`(?s)Error:.*`+want).MatchString(err.Error()) {

@@ -109,7 +109,7 @@ func TestManifestsMatchRenderedChart(t *testing.T) {
 func TestChartRulesMatchRenderCommandOutput(t *testing.T) {
 	suite.Kubernetes(t)
 	made := documents(t, template(t, "prometheusrule.yaml", "preset=kubeadm", "prometheusOperator.enabled=true", "prometheusOperator.nativeRules=true",
-		"prometheusOperator.runbooks=https://runbooks.example.com/etcd", "prometheusOperator.grafana=https://grafana.example.com"))
+		"config.etcd.data_volume=", "prometheusOperator.runbooks=https://runbooks.example.com/etcd", "prometheusOperator.grafana=https://grafana.example.com"))
 	var want []any
 	for _, name := range []string{rules.Exporter, rules.Native} {
 		text, err := rules.Manifest{}.Render(name, rules.Options{NoHelpers: true, Links: rules.Links{Runbooks: "https://runbooks.example.com/etcd", Dashboards: "https://grafana.example.com"}})
@@ -226,7 +226,7 @@ func TestChartAppendsUserRelabelings(t *testing.T) {
 		"prometheusOperator.endpoint.relabelings[0].targetLabel=region", "prometheusOperator.endpoint.metricRelabelings[0].targetLabel=region"))["ServiceMonitor"]
 	for _, key := range []string{"relabelings", "metricRelabelings"} {
 		steps := in[[]any](t, made, "spec", "endpoints", 0, key)
-		if last := steps[len(steps)-1].(object); len(steps) != 3 || last["targetLabel"] != "region" {
+		if last := steps[len(steps)-1].(object); len(steps) != 4 || last["targetLabel"] != "region" {
 			t.Errorf("%s: %v", key, steps)
 		}
 	}

@@ -20,8 +20,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-const formatSlack = "alertmanager.formatSlack=true"
-
 // completed returns what the chart makes of a receiver's only channel, which is given as JSON.
 func completed(t *testing.T, receiver, kind, given string, values ...string) object {
 	t.Helper()
@@ -57,7 +55,7 @@ func TestChartChannelsKeepWhatTheySet(t *testing.T) {
 		}
 		maps.Copy(want, decode(t, c.given))
 
-		if got := completed(t, "critical", c.kind, c.given, formatSlack); !reflect.DeepEqual(got, want) {
+		if got := completed(t, "critical", c.kind, c.given); !reflect.DeepEqual(got, want) {
 			t.Errorf("%s %s becomes %.40v, want %.40v", c.kind, c.given, got, want)
 		}
 	}
@@ -66,17 +64,21 @@ func TestChartChannelsKeepWhatTheySet(t *testing.T) {
 	if first, second := in[string](t, mail, "headers", 0, "key"), in[string](t, mail, "headers", 1, "key"); first != "Reply-To" || second != "Subject" {
 		t.Errorf("the headers are %s and %s", first, second)
 	}
+	pager := completed(t, "critical", "pagerdutyConfigs", `{"details": [{"key": "owner", "value": "a"}]}`)
+	if first, second := in[string](t, pager, "details", 0, "key"), in[string](t, pager, "details", 1, "key"); first != "owner" || second != "firing" {
+		t.Errorf("the details are %s and %s", first, second)
+	}
 	if got := completed(t, "critical", "slackConfigs", `{}`, "alertmanager.formatSlack=false"); len(got) > 0 {
 		t.Errorf("without formatSlack, the channel is %.40v", got)
 	}
-	if got := completed(t, "watchdog", "emailConfigs", `{}`, formatSlack); len(got) > 0 {
+	if got := completed(t, "watchdog", "emailConfigs", `{}`); len(got) > 0 {
 		t.Errorf("the watchdog's channel is %.40v", got)
 	}
 }
 
 func TestChartMessageUsesTheSiteLabel(t *testing.T) {
 	suite.Kubernetes(t)
-	channel := completed(t, "critical", "slackConfigs", `{}`, formatSlack, "config.prometheus.cluster_label=etcd")
+	channel := completed(t, "critical", "slackConfigs", `{}`, "config.prometheus.cluster_label=etcd")
 	templates, err := amtemplate.FromGlobs(nil)
 	etcdtest.OK(t, err)
 
@@ -125,7 +127,7 @@ func TestChartGivesTheMessageToUrgentChannelsFirst(t *testing.T) {
 			file := filepath.Join(t.TempDir(), "values.json")
 			channels := decode(t, c.channels)
 			writeJSON(t, file, object{"alertmanager": object{"receivers": object{"critical": channels, "warning": channels, "info": channels}}})
-			text := template(t, "alertmanager.yaml", "--values="+file, formatSlack, "preset=kubeadm,clusterName=a,config.alerts.no_paging={a}")
+			text := template(t, "alertmanager.yaml", "--values="+file, "preset=kubeadm,clusterName=a,config.alerts.no_paging={a}")
 
 			config := objects(t, text)["AlertmanagerConfig"]
 			applied, err := json.Marshal(config)
@@ -205,7 +207,7 @@ func (k *controlPlane) installReceivers(t *testing.T, sinks *alerttest.Sinks) {
 		}},
 	}}}})
 	k.helm(t, "install", "etcd-monitor", chart, "--namespace=monitoring", "--values="+k.file("values.json"),
-		"--set=endpoints={http://127.0.0.1:1},dashboards.enabled=false,"+formatSlack)
+		"--set=endpoints={http://127.0.0.1:1},dashboards.enabled=false")
 }
 
 // chartEvent applies to a PagerDuty event of the bundled file what the operator forces the chart to do differently.

@@ -59,7 +59,7 @@ func TestChartRefusesNoPagingThatLosesAlerts(t *testing.T) {
 	for _, c := range []struct{ names, receivers, want string }{
 		{names: `["orders"]`, receivers: `{"critical": {"slackConfigs": [{}]}}`, want: "leaves no channel"},
 		{names: `["orders"]`, receivers: `{"warning": {"pagerdutyConfigs": [{}], "slackConfigs": []}}`, want: "leaves no channel"},
-		{names: `["orders", ""]`, receivers: `{"warning": {"slackConfigs": [{}]}}`, want: "must not be empty"},
+		{names: `["orders", ""]`, receivers: `{"warning": {"slackConfigs": [{}]}}`, want: "it is empty"},
 	} {
 		out, err := templated(t, "", ordersValues, "--set-json=config.alerts.no_paging="+c.names, "--set-json=alertmanager.receivers="+c.receivers)
 		if err == nil || !strings.Contains(fmt.Sprint(err, string(out)), c.want) {

@@ -63,7 +63,7 @@ func TestChartGivesOperatorMinimalPermissions(t *testing.T) {
 	}
 	for want, values := range map[string][]string{
 		"runs in a Deployment":     {"preset=kubeadm", "operator.enabled=true"},
-		"does not cover clusters":  append([]string{"backup.enabled=true", "backup.address=s3://b"}, external...),
+		"does not cover clusters":  append([]string{"backup.enabled=true", "backup.address=s3://bucket"}, external...),
 		"use config.clusters":      append([]string{"config.etcd.endpoints={http://10.0.0.1:2379}"}, external...),
 		"set operator.tokenFile":   append([]string{"config.api.auth.reading=bound"}, external...),
 		"'/operator/namespaces/0'": append([]string{"operator.namespaces={a b}"}, external...),

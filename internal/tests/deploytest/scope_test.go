@@ -39,7 +39,7 @@ func writeJSON(t *testing.T, file string, value any) {
 func TestChartScopesEveryPromQLSelectorToRelease(t *testing.T) {
 	suite.Kubernetes(t)
 	flags := []string{
-		"--set=preset=kubeadm,prometheusOperator.nativeRules=true",
+		"--set=preset=kubeadm,prometheusOperator.nativeRules=true,config.etcd.data_volume=job='node'",
 		`--set-json=config.prometheus={"cluster_label": "etcd_name", "keep_labels": ["our_team"], "etcd_selector": "a_b=~'up{1}'"}`,
 	}
 	plain, scoped := groupsOf(t, "a", flags...), groupsOf(t, "a", append(flags, ownOnly)...)
@@ -51,7 +51,8 @@ func TestChartScopesEveryPromQLSelectorToRelease(t *testing.T) {
 			query, err := promql.Parse(expr)
 			etcdtest.OK(t, err)
 			for _, selector := range query.Selectors() {
-				if _, scope := promql.Unscope(selector.String()); scope.MayMatch(foreign) {
+				ofSite := strings.HasPrefix(selector.String(), "node_") // data_volume selects these
+				if _, scope := promql.Unscope(selector.String()); !ofSite && scope.MayMatch(foreign) {
 					t.Errorf("%s reads the series of another release", selector)
 				}
 			}
@@ -218,6 +219,6 @@ func (k *controlPlane) installsWithFewRights(t *testing.T) {
 	})
 
 	k.helm(t, "install", "few", chart, "--namespace=pipeline", "--kube-as-user=pipeline", "--set=endpoints={http://127.0.0.1:1}", ownOnly,
-		"--set="+formatSlack, "--set=alertmanager.receivers.critical.slackConfigs[0].channel=a")
+		"--set=alertmanager.receivers.critical.slackConfigs[0].channel=a")
 	k.helm(t, "uninstall", "few", "--namespace=pipeline")
 }

@@ -113,7 +113,7 @@ func sameRules(t *testing.T, made []object, c *config.File) {
 		return
 	}
 	for _, want := range printed {
-		name := "PrometheusRule a-" + in[string](t, want, "metadata", "name")
+		name := "PrometheusRule a-" + strings.Replace(in[string](t, want, "metadata", "name"), rulefile.DataVolume, "disks", 1)
 		got := slices.DeleteFunc(slices.Clone(made), func(o object) bool { return identity(t, o) != name })
 		sameGroups(t, groupsIn(t, got), in[[]any](t, want, "spec", "groups"))
 	}
@@ -219,7 +219,7 @@ func TestChartKeepsWatchdogAlertIfItHasAReceiver(t *testing.T) {
 		{value: generated(config.Alerts{WatchdogFile: "/watchdog"}), watchdogs: 1},
 		{value: "alertmanager.receivers.watchdog.webhookConfigs[0].url=https://watchdog.example.com", watchdogs: 1},
 		{value: "config.alerts.watchdog_url_file=/watchdog", watchdogs: 1},
-		{value: "config.alerts.webhook.enabled=true", watchdogs: 1},
+		{value: "config.alerts.webhook.enabled=true,config.alerts.webhook.url=https://hook.example.com", watchdogs: 1},
 		{value: "config.prometheus.helper_alerts=watchdog", watchdogs: 1},
 	} {
 		text := string(template(t, "prometheusrule.yaml",

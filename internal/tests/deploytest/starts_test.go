@@ -63,8 +63,8 @@ var beyondSchema = regexp.MustCompile(strings.Join([]string{
 	`^remediation\.policies\[0\]\.(trigger|action|when|hours|name)`,
 }, "|"))
 
-// completed returns the settings, with what an element of a list cannot be without.
-func completed(s settings) settings {
+// withRequired returns the settings, with what an element of a list cannot be without.
+func withRequired(s settings) settings {
 	all := settings{}
 	for path := range s {
 		switch {
@@ -84,7 +84,7 @@ func completed(s settings) settings {
 func (l loader) install(s settings, flags ...string) (refused error, problems []string) {
 	l.t.Helper()
 	values := filepath.Join(filepath.Dir(l.file), "values.json")
-	writeJSON(l.t, values, object{"config": completed(s).document()})
+	writeJSON(l.t, values, object{"config": withRequired(s).document()})
 	out, err := templated(l.t, "configmap.yaml", append(flags, "--values="+values)...)
 	if err != nil {
 		return err, nil
@@ -134,7 +134,7 @@ func TestChartAcceptsTheValuesThatTheExporterAccepts(t *testing.T) {
 			refusedPaths := exporter.refusedByHelm(round)
 			for _, path := range slices.Sorted(maps.Keys(round)) {
 				alone := settings{path: round[path]}
-				problems := exporter.problems(completed(alone).document())
+				problems := exporter.problems(withRequired(alone).document())
 
 				switch isRefused := slices.Contains(refusedPaths, path); {
 				case isRefused && len(problems) == 0:
@@ -160,7 +160,7 @@ func TestChartInstallsCombinationsThatStart(t *testing.T) {
 	valid := map[string][]settings{} // by section
 	for _, path := range slices.Sorted(maps.Keys(kinds)) {
 		for _, value := range exporter.candidates(path, kinds[path]) {
-			if section, _ := splitPath(path); exporter.problems(completed(settings{path: value}).document()) == nil {
+			if section, _ := splitPath(path); exporter.problems(withRequired(settings{path: value}).document()) == nil {
 				valid[section] = append(valid[section], settings{path: value})
 			}
 		}

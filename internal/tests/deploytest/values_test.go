@@ -24,7 +24,7 @@ func TestChartCombinesConfigWithOtherValues(t *testing.T) {
 		{values: "config.etcd.tls.server_name=a", section: "etcd", want: orders + "tls: {server_name: a, " + files + "}"},
 		{values: "config.etcd.tls.insecure_skip_verify=true", section: "etcd", want: orders + "tls: {insecure_skip_verify: true, " + pair + "}"},
 
-		{values: "config.etcd.labels.team=a,config.etcd.data_volume=job='node'", section: "etcd", want: orders + "labels: {team: a}, tls: {" + files + "}"},
+		{values: "config.etcd.labels.team=a,config.etcd.data_volume=job='node'", section: "etcd", want: orders + "labels: {team: a}, data_volume: job='node', tls: {" + files + "}"},
 
 		// These releases must go on monitoring the same cluster under the same name.
 		{values: "config.etcd.endpoints={other:2379}", section: "etcd", want: "endpoints: ['other:2379']"},
@@ -50,13 +50,20 @@ func TestChartWarnsAboutValuesWithoutEffect(t *testing.T) {
 		{values: "config.etcd.labels.team=a,config.alerts.slack.enabled=false,extraArgs={--collector.hash}"},
 		{values: "config.etcd.name=other,tls.hostDirectory=/a,extraArgs={--username=a}", want: "clusterName tls.hostDirectory --username"},
 		{values: "config.etcd.dns_srv=example.com", want: "endpoints clusterName tls.secretName"},
-		{values: "config.clusters[0].name=orders,config.clusters[0].tls.ca_file=/etc/etcd-monitor/tls/ca.crt", want: "endpoints"},
+		{values: "config.clusters[0].name=orders,config.clusters[0].endpoints={a:1},config.clusters[0].tls.ca_file=/etc/etcd-monitor/tls/ca.crt", want: "endpoints"},
 		{values: "config.alerts.no_paging={orders}", want: "config.alerts.no_paging"},
 		{values: "config.alerts.no_paging={orders,order},alertmanager.receivers.warning.slackConfigs[0].channel=a," +
 			"alertmanager.receivers.critical.slackConfigs[0].channel=b", want: "config.alerts.no_paging"},
 		{values: "config.alerts.custom_routes_file=/a", want: "config.alerts.custom_routes_file"},
-		{values: "preset=kubeadm,config.etcd.data_volume=job='node'", want: "config.etcd.data_volume"},
-		{values: "config.clusters[0].name=orders,config.clusters[0].data_volume=job='node'", want: "endpoints tls.secretName config.clusters[0].data_volume"},
+		{values: "preset=kubeadm,config.etcd.data_volume=job='node',config.etcd.labels.team=a"},
+		{
+			values: "config.clusters[0].name=orders,config.clusters[0].endpoints={a:1},config.etcd.data_volume=job='node'",
+			want:   "endpoints tls.secretName config.etcd.data_volume",
+		},
+		{values: "preset=talos,tls.secretName=,securityContext.runAsUser=60"},
+		{values: "preset=talos,tls.secretName=,podSecurityContext.runAsUser=1000", want: "runAsUser"},
+		{values: `preset=k3s,topologySpreadConstraints[0].maxSkew=1,topologySpreadConstraints[0].topologyKey=a,` +
+			`topologySpreadConstraints[0].whenUnsatisfiable=DoNotSchedule`, want: "topologySpreadConstraints"},
 		{
 			values: `--set-json=config.prometheus.custom_rules={"EtcdQuorumLost": {"annotations": {
 			"a": "{{ $labels.Status }} in .Alerts", "b": "{{.CommonLabels.a}}", "c": "{{ if $value }}{{ toUpper $.Status }}{{ end }}"}}}`,
@@ -70,15 +77,15 @@ func TestChartWarnsAboutValuesWithoutEffect(t *testing.T) {
 		},
 		{values: "preset=kops,networkPolicy.from[0].ipBlock.cidr=10.0.0.0/8", want: "endpoints networkPolicy.from"},
 		{
-			values: "config.alerts.slack.enabled=true,config.alerts.routes.info={slack},config.alerts.watchdog_url_file=/a,config.alerts.repeat_interval=1h",
+			values: "config.alerts.slack.enabled=true,config.alerts.slack.webhook_url_file=/a,config.alerts.routes.info={slack},config.alerts.watchdog_url_file=/a,config.alerts.repeat_interval=1h",
 			want:   "config.alerts.slack config.alerts.routes config.alerts.watchdog_url_file config.alerts.repeat_interval",
 		},
 		{
-			values: "alertmanager.formatSlack=true,alertmanager.namespace=a,config.api.port=80,storage.postgresql.secretName=a",
-			want:   "alertmanager.formatSlack alertmanager.namespace config.api.port storage.postgresql.secretName",
+			values: "alertmanager.labels.a=b,alertmanager.namespace=a,config.api.port=80,storage.postgresql.secretName=a",
+			want:   "alertmanager.labels alertmanager.namespace config.api.port storage.postgresql.secretName",
 		},
 		{
-			values: "backup.address=s3://a/b,config.backup.directory=/a,storage.postgresql.host=a,config.storage.postgresql.host=b",
+			values: "backup.address=s3://bucket/b,config.backup.directory=/a,storage.postgresql.host=a,config.storage.postgresql.host=b",
 			want:   "backup.address config.storage.postgresql.host",
 		},
 	} {

@@ -7,7 +7,7 @@ Returns a warning if the message does not fit into all of them.
 {{- $root := index . 0 }}
 {{- $receivers := index . 1 }}
 {{- $messages := include "etcd-monitor.fill" (dict "root" $root "file" "files/messages.yaml") | fromYaml }}
-{{- $bodyKeys := dict "slackConfigs" (list "text" "pretext" "messageText") "pagerdutyConfigs" (list "description" "details") "emailConfigs" (list "text" "html") }}
+{{- $bodyKeys := dict "slackConfigs" (list "text" "pretext" "messageText") "pagerdutyConfigs" (list "description") "emailConfigs" (list "text" "html") }}
 {{- $kinds := list "pagerdutyConfigs" "slackConfigs" "emailConfigs" }}
 {{- if not $root.Values.alertmanager.formatSlack }}{{ $kinds = without $kinds "slackConfigs" }}{{ end }}
 
@@ -24,6 +24,7 @@ This leaves 60 KB for the routes and inhibition rules, apart from the up to four
 {{- range $channel := dig $name $kind list $receivers }}
 {{- $hasBody := false }}
 {{- range get $bodyKeys $kind }}{{ if not (kindIs "invalid" (index $channel .)) }}{{ $hasBody = true }}{{ end }}{{ end }}
+{{- range $channel.details }}{{ if eq (toString .key) "firing" }}{{ $hasBody = true }}{{ end }}{{ end }}
 
 {{- if not $hasBody }}
 {{- $message := get $messages $kind }}
@@ -49,11 +50,11 @@ WARNING: The AlertmanagerConfig has no room for more copies of our message. Chan
 {{- /* merge would overwrite false and empty values. */}}
 {{- if kindIs "invalid" (index $channel $key) }}
 {{- $_ := set $channel $key $value }}
-{{- else if eq $key "headers" }}
+{{- else if has $key (list "headers" "details") }}
 {{- /* The operator rejects the whole object if a header is repeated, in whatever case. */}}
 {{- $names := list }}
-{{- range $channel.headers }}{{ $names = append $names (toString .key | lower) }}{{ end }}
-{{- range $value }}{{ if not (has (lower .key) $names) }}{{ $_ := set $channel $key (append $channel.headers .) }}{{ end }}{{ end }}
+{{- range get $channel $key }}{{ $names = append $names (toString .key | lower) }}{{ end }}
+{{- range $value }}{{ if not (has (lower .key) $names) }}{{ $_ := set $channel $key (append (get $channel $key) .) }}{{ end }}{{ end }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -17,7 +17,6 @@
 {{- define "etcd-monitor.noPaging.pattern" -}}
 {{- $patterns := list }}
 {{- range (.Values.config.alerts).no_paging }}
-{{- if not (toString . | trim) }}{{ fail "\n\nconfig.alerts.no_paging: a cluster name must not be empty.\n" }}{{ end }}
 {{- $patterns = append $patterns (toString . | regexQuoteMeta) }}
 {{- end }}
 {{- join "|" $patterns }}
