@@ -32,7 +32,7 @@ var historyOnPurpose = seriesMatching(
 	// Counters and histograms keep each set of labels that has ever occurred.
 	`\w+_total\b`, `probe_(duration|wait|latency)_seconds`,
 	// These describe past events.
-	`cluster_leader_since_`, `member_last_stall_`,
+	`cluster_leader_since_`, `member_last_stall_`, `cluster_availability_last_`,
 	// Lost data stays lost.
 	`cluster_revision_went_back`, `cluster_(finding\w*|cause)\{.*revision_went_back`,
 	// A trend needs a past.

@@ -22,14 +22,17 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// exampleScrapes is enough for a `for` of ten minutes.
-const exampleScrapes = 14
+// exampleScrapes is enough for a `for` of 15 minutes.
+const exampleScrapes = 19
 
 // needHistory are the entries whose alerts wait for an hour, or read series that the examples lack.
 var needHistory = []check.ID{
 	check.CertificateExpiring, check.BackupsUnreadable, check.SnapshotNeverTaken, check.MemberStallsRepeatedly, check.WatchersSlow,
 	check.MemberRestarting,
 }
+
+// speakForThemselves are the entries whose alerts describe them in words of their own, without the code.
+var speakForThemselves = []check.ID{check.FileDescriptorsNearLimit, check.LeaseExplosion, check.MemoryHigh}
 
 // The examples of the catalogue go through the exporter, Prometheus and Alertmanager.
 func TestFirstNotificationNamesTheCause(t *testing.T) {
@@ -61,6 +64,9 @@ func TestFirstNotificationNamesTheCause(t *testing.T) {
 		sent++
 		got := messages[i].Alerts[0].Annotations["description"]
 		_, cause, named := strings.Cut(got, "("+string(f.ID))
+		if slices.Contains(speakForThemselves, f.ID) {
+			cause, named = got, messages[i].Alerts[0].Labels["kind"] == string(f.ID)
+		}
 		if !named || !strings.Contains(cause, f.Member) {
 			t.Errorf("%s: diagnose begins with %s, but %s has %q", name, f.ID, messages[i], got)
 		}
@@ -117,7 +123,7 @@ func scrapeExample(t *testing.T, series map[string][]run, instance, name string,
 	t.Helper()
 	c.Verdict.Cluster = name
 	e, err := collector.New(collector.Options{Collectors: map[string]bool{
-		"hash": true, "probes": false, "digest": c.Disks != nil, "leader": false,
+		"hash": true, "probes": false, "leader": false,
 	}})
 	etcdtest.OK(t, err)
 	source, response := func(context.Context) []checktest.View { return []checktest.View{c.CheckedView()} }, httptest.NewRecorder()
