@@ -8,6 +8,7 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -105,7 +106,7 @@ func TestValuesFromGitOnOperator(t *testing.T) {
 	alertmanager := k.runAlertmanager(t, []*team{prod})
 	p := k.runPrometheus(t, alertmanager, []*team{prod}, targets)
 	etcdtest.Eventually(t, 3*startLimit, "the rules know the volumes", func() bool { return len(p.query(t, "etcd_monitor:volume_avail_bytes")) == 4 })
-	p.hasOurRules(t, alertmanager)
+	p.hasOurRules(t, alertmanager, "--config.file="+filepath.Join(prod.pod.config.dir, "etcd-monitor.yml"))
 
 	etcdtest.OK(t, prod.etcd.Member(1).Kill())
 	etcdtest.OK(t, prod.etcd.Member(2).Kill())

@@ -92,13 +92,14 @@ func TestGuideOnOperator(t *testing.T) {
 }
 
 // hasOurRules: "check prometheus" recognises the rules of the releases, and finds each cluster covered once.
-func (p *prometheus) hasOurRules(t *testing.T, alertmanager *alerttest.Alertmanager) {
+func (p *prometheus) hasOurRules(t *testing.T, alertmanager *alerttest.Alertmanager, flags ...string) {
 	t.Helper()
 	program, err := binary()
 	etcdtest.OK(t, err)
 
 	// The exit code also depends on the inhibition rules of the stack.
-	out, err := suite.Command(t, program, "check", "prometheus", p.url, "--alertmanager.url="+alertmanager.URL, "--format=json").Output()
+	args := append([]string{"check", "prometheus", p.url, "--alertmanager.url=" + alertmanager.URL, "--format=json"}, flags...)
+	out, err := suite.Command(t, program, args...).Output()
 	if len(out) == 0 {
 		t.Errorf("check prometheus: %v", err)
 	}
