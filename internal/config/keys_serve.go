@@ -59,7 +59,7 @@ var serveKeys = []key{
 	{
 		path: "monitoring.thresholds", kind: kindSection,
 		doc: "Thresholds for the bundled alerting rules, exported as `etcd_monitor_threshold`. " +
-			"If you move a warning past the default of its critical threshold, or the reverse, that default moves with it.",
+			"If you move a warning past the default of its critical threshold, or the reverse, that default moves with it, and the log says so.",
 	},
 
 	{path: "logging", kind: kindSection, doc: "Logging."},

@@ -67,7 +67,6 @@ func (d *document) merge(o Overrides) {
 // deriveDefaults resolves alternative keys and computes the defaults that depend on other keys. It runs after merge.
 func (d *document) deriveDefaults() {
 	d.orderThresholds(nativeLimitsKey)
-	d.orderThresholds("monitoring.thresholds")
 	for _, c := range d.clusterPaths() {
 		d.orderThresholds(c + ".thresholds")
 		d.resolveAlternatives(c+".endpoints", c+".dns_srv", c+".file")

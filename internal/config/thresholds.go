@@ -1,6 +1,7 @@
 package config
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
@@ -243,23 +244,32 @@ var orderedThresholds = [][2]string{
 	{ThresholdCertificateCritical, ThresholdCertificateWarning},
 }
 
-// orderThresholds lets the default of one threshold in a pair yield to the other. If the user has set both in the
-// wrong order, the alerts still work, but the warning is never seen.
+// orderThresholds lets the default of one threshold in a pair yield to the other, in a cluster's section or in that
+// of the native rules. If the user has set both in the wrong order, the alerts still work, but the warning is never seen.
 func (d *document) orderThresholds(section string) {
 	for _, pair := range orderedThresholds {
 		lowPath, highPath := d.effectivePath(section+"."+pair[0]), d.effectivePath(section+"."+pair[1])
 		low, high := d.settings[lowPath], d.settings[highPath]
+		if low.value == nil || high.value == nil || toFloat(low.value) <= toFloat(high.value) {
+			continue
+		}
 
-		switch {
-		case low.value == nil, high.value == nil, toFloat(low.value) <= toFloat(high.value):
-		case !d.isExplicit(highPath):
-			d.settings[section+"."+pair[1]] = setting{value: low.value}
-		case !d.isExplicit(lowPath):
-			d.settings[section+"."+pair[0]] = setting{value: high.value}
-		case strings.HasPrefix(lowPath, section):
-			d.warnUnusable(low.origin, lowPath, "%s is above %s: %s", formatValue(low.value), pair[1], formatValue(high.value))
-		case strings.HasPrefix(highPath, section):
-			d.warnUnusable(high.origin, highPath, "%s is below %s: %s", formatValue(high.value), pair[0], formatValue(low.value))
+		// The message is about the more specific setting: an explicit one, or else the cluster's own.
+		given, path, other, relation := low, lowPath, pair[1], "is above"
+		onlyHighIsOwn := strings.HasPrefix(highPath, section) && !strings.HasPrefix(lowPath, section)
+		if !d.isExplicit(lowPath) || onlyHighIsOwn {
+			given, path, other, relation = high, highPath, pair[0], "is below"
+		}
+
+		report, outcome := d.warnUnusable, "set them in the right order"
+		if !d.isExplicit(lowPath) || !d.isExplicit(highPath) {
+			d.settings[section+"."+other] = setting{value: given.value}
+			report, outcome = d.warn, "its default moves to that value"
+		}
+
+		// All clusters may have inherited the setting.
+		if !slices.ContainsFunc(d.warnings, func(w Warning) bool { return w.Key == path && strings.HasSuffix(w.Message, outcome) }) {
+			report(given.origin, path, "%s %s %s: %s", formatValue(given.value), relation, other, outcome)
 		}
 	}
 }

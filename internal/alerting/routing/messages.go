@@ -12,7 +12,7 @@ import (
 // bodyKeys lists, for each integration that gets the bundled message, the settings that make a body. One of them is
 // enough: a mail program would show our HTML in place of the site's text. The chart's _messages.tpl has the same list.
 var bodyKeys = map[string][]string{
-	"slack_configs":     {"text", "pretext", "message_text"},
+	"slack_configs":     {"text", "message_text"},
 	"pagerduty_configs": {"description", "details.firing"},
 	"email_configs":     {"text", "html"},
 }

@@ -42,7 +42,7 @@ func TestCustomReceiversKeepWhatTheySet(t *testing.T) {
 		{integration: "slack", given: teamSlack + ", send_resolved: false, title: Ours, footer: '', actions: []"},
 		{integration: "slack", given: teamSlack + ", text: Ours", ownBody: true},
 		{integration: "slack", given: teamSlack + ", text: ''", ownBody: true},
-		{integration: "slack", given: teamSlack + ", pretext: Ours", ownBody: true},
+		{integration: "slack", given: teamSlack + ", pretext: Ours"},
 		{integration: "slack", given: teamSlack + ", message_text: Ours", ownBody: true},
 		{integration: "pagerduty", given: teamPager},
 		{integration: "pagerduty", given: teamPager + ", severity: info, links: []"},

@@ -60,6 +60,10 @@ type host struct {
 	// podEnds is when our pod is evicted, or 0 for never. A worker has none.
 	podEnds time.Duration
 	worker  bool
+	// evicts is the used share of "/" from which node_exporter is gone, or 0 for never.
+	evicts float64
+	// inodes is their usage on every disk, if it changes.
+	inodes usage
 	disks   map[string]usage
 }
 
@@ -80,8 +84,16 @@ func (h host) series(lasts time.Duration) (all []object) {
 	for at := time.Duration(0); at <= lasts; at += scrapeInterval {
 		for mountpoint, used := range h.disks {
 			for name, value := range diskSamples(used(at)) {
+				if h.inodes != nil && name == "node_filesystem_files_free" {
+					value = 1e6 * (1 - h.inodes(at))
+				}
+				sample := fmt.Sprint(value)
+				if h.evicts > 0 && h.disks["/"](at) >= h.evicts {
+					sample = "stale"
+				}
+
 				name += fmt.Sprintf(`{job="node-exporter",namespace="monitoring",team="nodes",instance=%q,mountpoint=%q}`, instance, mountpoint)
-				values[name] = append(values[name], fmt.Sprint(value))
+				values[name] = append(values[name], sample)
 			}
 		}
 
@@ -156,6 +168,7 @@ func TestChartWatchesTheDiskThatHoldsEtcdsData(t *testing.T) {
 		{values: "preset=kubeadm", disks: map[string]usage{"/": full, "/var/lib/etcd": empty}},
 		{values: "preset=kubeadm", disks: map[string]usage{"/": full, "/var/lib/etcd": steady(-1)}},
 		{values: "preset=kubeadm"},
+		{values: "preset=kubeadm,endpoints={https://127.0.0.1:12379}", disks: map[string]usage{"/": fills}, want: []string{"/"}},
 		{values: "preset=talos", disks: map[string]usage{"/": full, "/var": fills}, want: []string{"/var"}},
 		{values: "preset=k3s", disks: map[string]usage{"/": empty, "/var/lib/etcd": full, rancher: fills}, want: []string{rancher}},
 		{values: "preset=rke2", disks: map[string]usage{rancher: full, rancher + "/rke2/server/db": fills}, want: []string{rancher + "/rke2/server/db"}},
@@ -173,7 +186,10 @@ func TestChartWatchesTheDiskThatHoldsEtcdsData(t *testing.T) {
 		})
 	}
 
-	for _, values := range []string{"preset=kubeadm,config.etcd.data_volume=", "endpoints={a:1}", "preset=managed,apiServer.quota=8GiB"} {
+	for _, values := range []string{
+		"preset=kubeadm,config.etcd.data_volume=", "preset=kubeadm,endpoints={https://10.9.9.9:2379}",
+		"endpoints={a:1}", "preset=managed,apiServer.quota=8GiB",
+	} {
 		if len(diskGroups(t, "--set="+values)) > 0 {
 			t.Errorf("%s has disk alerts", values)
 		}
@@ -219,9 +235,16 @@ func TestChartTellsPullsOfImagesFromAFillingDisk(t *testing.T) {
 	for name, used := range roots {
 		hosts = append(hosts, host{name: name, address: name, instance: name, disks: map[string]usage{"/": used}})
 	}
+	hosts = append(hosts,
+		host{name: "evicted", address: "evicted", instance: "evicted", evicts: 0.86, disks: map[string]usage{"/": filling(0.5, 8*time.Minute)}},
+		host{name: "inodes", address: "inodes", instance: "inodes", disks: map[string]usage{"/": steady(0.5)}, inodes: func(at time.Duration) float64 {
+			return filling(0.1, 4*time.Hour)(max(0, at-2*time.Hour))
+		}},
+	)
 	// Nothing deletes images from etcd's own volume.
 	hosts = append(hosts, host{name: "own", address: "own", instance: "own", disks: map[string]usage{"/var/lib/etcd": pulling(50 * time.Minute)}})
 
 	checkAlerts(t, diskGroups(t, "--set=preset=kubeadm,clusterName=prod"), seriesOf(lasts, hosts...), lasts, `kind="data_volume_filling_up"`, "instance, severity",
-		`instance="leak",severity="warning"`, `instance="flood",severity="critical"`, `instance="own",severity="critical"`)
+		`instance="leak",severity="warning"`, `instance="flood",severity="critical"`, `instance="own",severity="critical"`,
+		`instance="evicted",severity="critical"`, `instance="inodes",severity="warning"`)
 }

@@ -39,7 +39,7 @@ func TestChartChannelsKeepWhatTheySet(t *testing.T) {
 		{kind: "slackConfigs", given: `{}`},
 		{kind: "slackConfigs", given: `{"channel": "etcd", "title": "Ours", "titleLink": "", "sendResolved": false}`},
 		{kind: "slackConfigs", given: `{"text": "Ours"}`, ownBody: true},
-		{kind: "slackConfigs", given: `{"pretext": "Ours"}`, ownBody: true},
+		{kind: "slackConfigs", given: `{"pretext": "Ours"}`},
 		{kind: "slackConfigs", given: `{"messageText": "Ours"}`, ownBody: true},
 		{kind: "pagerdutyConfigs", given: `{"severity": "info", "pagerDutyLinkConfigs": []}`},
 		{kind: "pagerdutyConfigs", given: `{"description": "Ours"}`, ownBody: true},

@@ -66,11 +66,17 @@ func (l loader) problems(document object) (all config.Problems) {
 	return all
 }
 
+const policyName, policyTrigger = "remediation.policies[0].name", "remediation.policies[0].trigger"
+
 // complaints returns what the exporter says about each of the values for a key, one per line.
 func (l loader) complaints(path string, values ...any) (text string) {
 	l.t.Helper()
 	for _, value := range values {
-		for _, p := range l.problems(settings{path: value}.document()) {
+		given := settings{path: value}
+		if path == policyName {
+			given[policyTrigger] = config.Triggers[0].Name // or the name would have to be a trigger's
+		}
+		for _, p := range l.problems(given.document()) {
 			if p.Key == path {
 				text += p.Message + "\n"
 			}
@@ -181,8 +187,13 @@ func onlyLike(pattern, reason string) object {
 // oddTexts make the exporter say what form a string must have.
 var oddTexts = []any{"", "? ?", "a\tb", "ftp://a:1", "s3://A", "http://a.example.com", "a:99999", "http://a:1/metrics", "http://a?b", "/registry"}
 
-// selectorPattern matches PromQL's matchers, with or without braces.
-const selectorPattern = `^\s*\{?(\s*\w+\s*(=|!=|=~|!~)\s*("(\\.|[^"\\\n])*"|'(\\.|[^'\\\n])*'|` + "`[^`]*`" + `)\s*,?)*\s*\}?\s*$`
+// selectorPattern matches PromQL's matchers, with or without braces, or nothing.
+const (
+	escapePattern   = `\\[abfnrtv\\"'0-7xuU]`
+	stringPattern   = `"(` + escapePattern + `|[^"\\\n])*"|'(` + escapePattern + `|[^'\\\n])*'|` + "`[^`]*`"
+	matcherPattern  = `\s*(\w+|"[^"]+")\s*(=|!=|=~|!~)\s*(` + stringPattern + `)\s*`
+	selectorPattern = `^\s*(\{?` + matcherPattern + `(,` + matcherPattern + `)*,?\s*\}?)?\s*$`
+)
 
 // textForms has a pattern for what the exporter expects if it says a phrase. A pattern may admit more.
 var textForms = []struct{ phrase, pattern, reason string }{
@@ -194,7 +205,7 @@ var textForms = []struct{ phrase, pattern, reason string }{
 	{"is not a URL like https://monitor", `^(` + urlPattern + `([/?#].*)?)?$`, "it is not a URL like https://example.com, without a password"},
 	{"is not a URL like https://minio", `^(?i:https?)://` + hostPattern + `(:[0-9]*)?/*$`, "it is not a URL like https://minio.example:9000"},
 	{"monitor.example.com/etcd", `^[^?#]*$`, "it has a query or a fragment"},
-	{"only a host and a port", `^\s*unix|[^s/]/?\s*$`, "it has a path"},
+	{`/metrics": only a host and a port`, `^\s*unix|[0-9]/?\s*$`, "it has a path"},
 	{"must use https", `^((?i:https)://|(?i:http)://` + loopbackPattern + `|$)`, "it must use https"},
 	{"is not a domain", `^` + domainPattern + `$`, "it is not a domain like etcd.example.com"},
 	{"is not a host or an IP address", `^(` + domainPattern + `|[[:xdigit:]]*:[[:xdigit:]]*:[[:xdigit:]:.]*(%.+)?)$`, "it is not a host or an IP address"},
@@ -202,8 +213,8 @@ var textForms = []struct{ phrase, pattern, reason string }{
 	{"is not a path like", `^(/[\w.~-]+)+$`, "it is not a path like /metrics"},
 	{"is not a time range", `^(` + timePattern + `-` + timePattern + `)?$`, "it is not a time range such as 22:00-05:30"},
 	{"does not start with an authentication", `^(` + strings.Join(config.AuthMethods, "|") + `):.`, "it does not start with an authentication method and a colon"},
-	{"matchers like", selectorPattern, `it is not a list of matchers like job="etcd"`},
-	{"is not a selector like", selectorPattern, `it is not a list of matchers like job="node"`},
+	{"matchers like", selectorPattern + `|^\s*\{\s*\}\s*$`, `it is not a list of matchers like job="etcd"`},
+	{"is not a selector like", selectorPattern, `it is not a list of matchers like job="node", with \\. for a dot`},
 	{"client port is usually", endpointPattern, "it is not an endpoint like https://10.0.0.1:2379"},
 }
 

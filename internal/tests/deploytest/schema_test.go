@@ -88,6 +88,9 @@ func TestHelmSchemaCoversAllConfigKeys(t *testing.T) {
 	for _, section := range slices.Sorted(maps.Keys(sections))[1:] {
 		always, others := exporter.relationsIn(section, sections[section])
 		restrict(schemas[section], always...)
+		if section == "etcd.tls" {
+			continue // The chart may supply the other file of a pair.
+		}
 		for _, relation := range others {
 			restrict(withoutFlags, at("config."+section, relation))
 		}
@@ -162,6 +165,13 @@ func addRelationsByHand(schemas map[string]object) {
 	restrict(schemas["clusters[0]"], needsOneOf("", "name"), needsOneOf("", "endpoints", "dns_srv", "file"))
 	restrict(schemas["api.auth.bindings[0]"], needsOneOf("", "users", "groups"))
 	restrict(schemas["remediation.policies[0]"], needsOneOf("", "name"))
+	restrict(schemas["storage"], refusal(object{"allOf": []object{isSet("enabled"), isSet("path")}}, "it has both enabled and path"))
+
+	anyOrigin := object{"required": []string{"allowed_origins"}, "properties": object{"allowed_origins": object{"contains": object{"const": "*"}}}}
+	restrict(schemas["api.cors"], refusal(object{"allOf": []object{isSet("allow_credentials"), anyOrigin}}, "allow_credentials excludes the origin *"))
+
+	noLogin := at("auth.oidc", object{"not": isSet("login")})
+	restrict(schemas["api"], refusal(object{"not": object{"anyOf": []object{noLogin, isSet("external_url")}}}, "auth.oidc.login needs external_url"))
 
 	isPlain := object{"pattern": "^http://", "not": object{"pattern": "^http://" + loopbackPattern}}
 	unsafe := object{"required": []string{"endpoint"}, "properties": object{"endpoint": isPlain}, "not": isSet("allow_http")}

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 
+	"go.yaml.in/yaml/v4"
+
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
@@ -20,6 +22,7 @@ import (
 var someTexts = []any{
 	"", "a", "A b", "true", "debug", "json", "bound", "s3://bucket/a", "s3://a", "https://a.example.com", "http://a.example.com:9090",
 	"a.example.com:9090", "https://u:p@a.example.com", "ops@example.com", "/a", "/a/", "/registry/a", `{job="a"}`, `up{job="a"}`, "token:a",
+	`a=~"\."`, `a=~"\\."`, `a="b" c="d"`, `{"a.b"="c",}`, "{}", "http://a:1/metrics",
 	"10.0.0.1:2379", "[::1]:2379", "https://10.0.0.1:65536", "tcp://a:1", "a:1,b:1", "1m", "22:00-5:30", ":2379", "unix:a", "::1", "http://[::1]:1/metrics", "http://127.0.0.1:1?a",
 	 strings.Repeat("a", 129),
 }
@@ -60,7 +63,7 @@ func (l loader) candidates(path, kind string) []any {
 // what other keys define, and about the language of policies.
 var beyondSchema = regexp.MustCompile(strings.Join([]string{
 	`no such file or directory`, `there is no cluster`, `is false, but endpoint`,
-	`^remediation\.policies\[0\]\.(trigger|action|when|hours|name)`,
+	`^remediation\.policies\[0\]\.(trigger|action|when)`,
 }, "|"))
 
 // withRequired returns the settings, with what an element of a list cannot be without.
@@ -73,7 +76,7 @@ func withRequired(s settings) settings {
 		case strings.HasPrefix(path, "api.auth.bindings[0]."):
 			all["api.auth.bindings[0].users"] = []any{"password:a"}
 		case strings.HasPrefix(path, "remediation.policies[0]."):
-			all["remediation.policies[0].name"] = config.Triggers[0].Name
+			all[policyName], all[policyTrigger] = "a", config.Triggers[0].Name
 		}
 	}
 	maps.Copy(all, s)
@@ -81,17 +84,17 @@ func withRequired(s settings) settings {
 }
 
 // install renders a release, and returns Helm's refusal, or else those of the exporter that a schema can foresee.
-func (l loader) install(s settings, flags ...string) (refused error, problems []string) {
+func (l loader) install(document object, flags ...string) (problems []string, refused error) {
 	l.t.Helper()
 	values := filepath.Join(filepath.Dir(l.file), "values.json")
-	writeJSON(l.t, values, object{"config": withRequired(s).document()})
+	writeJSON(l.t, values, object{"config": document})
 	out, err := templated(l.t, "configmap.yaml", append(flags, "--values="+values)...)
 	if err != nil {
-		return err, nil
+		return nil, err
 	}
 
 	file := in[string](l.t, objects(l.t, out)["ConfigMap"], "data", "etcd-monitor.yml")
-	return nil, foreseeable(l.problems(decode(l.t, file)))
+	return foreseeable(l.problems(decode(l.t, file))), nil
 }
 
 func foreseeable(problems config.Problems) (texts []string) {
@@ -106,7 +109,7 @@ func foreseeable(problems config.Problems) (texts []string) {
 // refusedByHelm returns the paths at which Helm's schema refuses the settings.
 func (l loader) refusedByHelm(s settings) (paths []string) {
 	l.t.Helper()
-	refused, _ := l.install(s, "endpoints={a:1}")
+	_, refused := l.install(withRequired(s).document(), "endpoints={a:1}")
 	for _, m := range regexp.MustCompile(`at '/config/([^']+)'`).FindAllStringSubmatch(fmt.Sprint(refused), -1) {
 		paths = append(paths, strings.NewReplacer("/0/", "[0].", "/", ".").Replace(strings.TrimSuffix(m[1], "/0")))
 	}
@@ -133,19 +136,43 @@ func TestChartAcceptsTheValuesThatTheExporterAccepts(t *testing.T) {
 			exporter := newLoader(t)
 			refusedPaths := exporter.refusedByHelm(round)
 			for _, path := range slices.Sorted(maps.Keys(round)) {
-				alone := settings{path: round[path]}
-				problems := exporter.problems(withRequired(alone).document())
+				alone := withRequired(settings{path: round[path]}).document()
+				problems := exporter.problems(alone)
 
 				switch isRefused := slices.Contains(refusedPaths, path); {
 				case isRefused && len(problems) == 0:
 					t.Errorf("Helm refuses %s: %#v, which the exporter accepts", path, round[path])
 				case !isRefused && len(foreseeable(problems)) > 0:
-					if _, problems := exporter.install(alone, "endpoints={a:1}"); problems != nil {
+					if problems, _ := exporter.install(alone, "endpoints={a:1}"); problems != nil {
 						t.Errorf("Helm installs %s: %#v, but the exporter exits: %q", path, round[path], problems)
 					}
 				}
 			}
 		})
+	}
+}
+
+func TestChartSchemaAdmitsTheManualsConfigurations(t *testing.T) {
+	suite.Kubernetes(t)
+	pages, err := filepath.Glob("../docs/*.md")
+	etcdtest.OK(t, err)
+
+	exporter, tried := newLoader(t), 0
+	for _, page := range pages {
+		for _, block := range regexp.MustCompile("(?s)\n```yaml\n(.*?)```").FindAllSubmatch(read(t, page), -1) {
+			var document object
+			if yaml.Unmarshal(block[1], &document) != nil || len(foreseeable(exporter.problems(document))) > 0 {
+				continue // not the exporter's configuration
+			}
+
+			tried++
+			if _, refused := exporter.install(document, "endpoints={a:1}"); strings.Contains(fmt.Sprint(refused), "schema") {
+				t.Errorf("%s: %s: %v", page, block[1], refused)
+			}
+		}
+	}
+	if tried < 20 {
+		t.Errorf("the manual has only %d configurations", tried)
 	}
 }
 
@@ -174,7 +201,7 @@ func TestChartInstallsCombinationsThatStart(t *testing.T) {
 			maps.Copy(mix, choices[random.IntN(len(choices))])
 		}
 
-		refused, problems := exporter.install(mix, site)
+		problems, refused := exporter.install(withRequired(mix).document(), site)
 		if refused == nil {
 			installed++
 		}

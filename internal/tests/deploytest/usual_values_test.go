@@ -80,8 +80,8 @@ func TestChartMergesUsualValuesIntoPods(t *testing.T) {
 	const seccomp, locked = "seccompProfile: {type: RuntimeDefault}", "allowPrivilegeEscalation: false, readOnlyRootFilesystem: false"
 	sameYAML(t, "the exporter's pod", exporter["securityContext"], "{runAsUser: 60, runAsGroup: 0, runAsNonRoot: true, fsGroup: 2000000, "+seccomp+"}")
 	sameYAML(t, "the job's pod", job["securityContext"], "{runAsUser: 0, runAsGroup: 0, runAsNonRoot: false, fsGroup: 2000000, "+seccomp+"}")
-	sameYAML(t, "the exporter", in[object](t, exporter, "containers", 0, "securityContext"), "{"+locked+", runAsNonRoot: true, capabilities: {drop: [ALL]}}")
-	sameYAML(t, "the job", in[object](t, job, "containers", 0, "securityContext"), "{"+locked+", capabilities: {drop: [ALL], add: [DAC_READ_SEARCH]}}")
+	sameYAML(t, "the exporter", in[object](t, exporter, "containers", 0, "securityContext"), "{"+locked+", runAsNonRoot: true, capabilities: {drop: [ALL], add: [KILL]}}")
+	sameYAML(t, "the job", in[object](t, job, "containers", 0, "securityContext"), "{"+locked+", capabilities: {drop: [ALL], add: [DAC_READ_SEARCH, KILL]}}")
 
 	for _, pod := range []object{exporter, job} {
 		for _, part := range []string{"name:GOMEMLIMIT value:100MiB", "name:GOMEMLIMIT", "mountPath:/ca name:ca", "configMap:map[name:ca] name:ca", "@sha256:0123"} {

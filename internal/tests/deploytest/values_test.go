@@ -22,6 +22,10 @@ func TestChartCombinesConfigWithOtherValues(t *testing.T) {
 		{values: "config.etcd.labels.team=a", section: "etcd", want: orders + "labels: {team: a}, tls: {" + files + "}"},
 		{values: "config.etcd.discover_members=false", section: "etcd", want: orders + "discover_members: false, tls: {" + files + "}"},
 		{values: "config.etcd.tls.server_name=a", section: "etcd", want: orders + "tls: {server_name: a, " + files + "}"},
+		{
+			values: "config.etcd.tls.key_file=/a", section: "etcd",
+			want: orders + "tls: {" + strings.Replace(files, "/etc/etcd-monitor/tls/tls.key", "/a", 1) + "}",
+		},
 		{values: "config.etcd.tls.insecure_skip_verify=true", section: "etcd", want: orders + "tls: {insecure_skip_verify: true, " + pair + "}"},
 
 		{values: "config.etcd.labels.team=a,config.etcd.data_volume=job='node'", section: "etcd", want: orders + "labels: {team: a}, data_volume: job='node', tls: {" + files + "}"},
@@ -56,6 +60,7 @@ func TestChartWarnsAboutValuesWithoutEffect(t *testing.T) {
 			"alertmanager.receivers.critical.slackConfigs[0].channel=b", want: "config.alerts.no_paging"},
 		{values: "config.alerts.custom_routes_file=/a", want: "config.alerts.custom_routes_file"},
 		{values: "preset=kubeadm,config.etcd.data_volume=job='node',config.etcd.labels.team=a"},
+		{values: "preset=k3s,config.etcd.labels.team=a,config.prometheus.keep_labels={team},prometheusOperator.nativeRules=true", want: "config.etcd.labels"},
 		{
 			values: "config.clusters[0].name=orders,config.clusters[0].endpoints={a:1},config.etcd.data_volume=job='node'",
 			want:   "endpoints tls.secretName config.etcd.data_volume",

@@ -4,6 +4,9 @@
 {{- define "etcd-monitor.disks" -}}
 {{- $config := include "etcd-monitor.config" . | fromYaml }}
 {{- $onNodes := include "etcd-monitor.place" . | fromYaml }}
+{{- /* A preset may only lend its certificates for an etcd on other machines. */}}
+{{- range .Values.endpoints }}{{ if not (regexMatch `(^|//)(localhost|127\.[0-9.]+|\[::1\]|):[0-9]+` .) }}{{ $onNodes = false }}{{ end }}{{ end }}
+
 {{- $watched := list }}
 {{- range $i, $cluster := $config.clusters | default (compact (list $config.etcd)) }}
 {{- $byDefault := and $onNodes (eq $i 0) (not (hasKey $cluster "data_volume")) }}
@@ -106,22 +109,28 @@ label_replace(group by (instance, mountpoint) (
 
 {{/*
 Changes .rules for a file system that also holds images. The kubelet lets them fill it to 85 %, and then deletes some.
-No preset's kubelet lets the free space stay below 5 %. The forecasts that need a steady fall of 12 minutes or more remain.
+The forecasts that need a steady fall of 12 minutes or more stay as they are, because pulls end sooner.
 */}}
 {{- define "etcd-monitor.disks.allowForKubelet" -}}
 {{- $shared := list }}
 {{- range include "etcd-monitor.disks.mountpoints" .root | fromJsonArray }}
 {{- if not (regexMatch "/(etcd|server|db)$" .) }}{{ $shared = append $shared . }}{{ end }}
 {{- end }}
-{{- $matcher := join "|" $shared | printf "mountpoint=~%q" }}
-{{- $hasRoom := printf "node_filesystem_avail_bytes{%s} / node_filesystem_size_bytes{%s} > 0.05" $matcher $matcher }}
+{{- $matcher := join "|" $shared | printf "{mountpoint=~%q}" }}
+
+{{- /* No preset's kubelet lets the free space stay below 5 %, and pulls do not take a quarter of the disk. */}}
+{{- $free := print "node_filesystem_avail_bytes" $matcher }}
+{{- $size := print "node_filesystem_size_bytes" $matcher }}
+{{- $mayBePulls := printf "(%s > 0.05 * %s and max_over_time(%s[15m]) - %s < 0.25 * %s)" $free $size $free $free $size }}
 {{- $wasLower := "etcd_monitor:volume_avail_bytes >= min_over_time(etcd_monitor:volume_avail_bytes[6h] offset 90m)" }}
 
 {{- range $rule := .rules }}
 {{- if eq (.record | default "") "etcd_monitor:volume_fall_bytes:burst" }}
-{{- $_ := set $rule "expr" (printf "%s\nunless on (instance, mountpoint) %s" .expr $hasRoom) }}
-{{- else if and (eq (.alert | default "") "EtcdDataVolumeFillingUp") (eq .labels.severity "warning") }}
-{{- $_ := set $rule "expr" (printf "(%s)\nunless on (instance, mountpoint) (\n  %s\n  and on (instance, mountpoint) %s\n)" .expr $wasLower $hasRoom) }}
+{{- $_ := set $rule "expr" (printf "%s\nunless on (instance, mountpoint) %s" .expr $mayBePulls) }}
+{{- else if and (eq (.alert | default "") "EtcdDataVolumeFillingUp") (eq (dig "labels" "severity" "" .) "warning") }}
+{{- /* A negative value is about inodes. */}}
+{{- $freedBefore := printf "%s\nand on (instance, mountpoint) %s" $wasLower $mayBePulls }}
+{{- $_ := set $rule "expr" (printf "(%s)\nunless on (instance, mountpoint) (%s)\nor (%s) < 0" .expr $freedBefore .expr) }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -7,7 +7,7 @@ Returns a warning if the message does not fit into all of them.
 {{- $root := index . 0 }}
 {{- $receivers := index . 1 }}
 {{- $messages := include "etcd-monitor.fill" (dict "root" $root "file" "files/messages.yaml") | fromYaml }}
-{{- $bodyKeys := dict "slackConfigs" (list "text" "pretext" "messageText") "pagerdutyConfigs" (list "description") "emailConfigs" (list "text" "html") }}
+{{- $bodyKeys := dict "slackConfigs" (list "text" "messageText") "pagerdutyConfigs" (list "description") "emailConfigs" (list "text" "html") }}
 {{- $kinds := list "pagerdutyConfigs" "slackConfigs" "emailConfigs" }}
 {{- if not $root.Values.alertmanager.formatSlack }}{{ $kinds = without $kinds "slackConfigs" }}{{ end }}
 

@@ -52,8 +52,13 @@ with no other ID, and .capabilities to add some.
 {{- with $values.seLinuxOptions }}{{ $_ := set $pod "seLinuxOptions" (deepCopy .) }}{{ end }}
 
 {{- $container := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
-{{- with .capabilities }}{{ $_ := set $container.capabilities "add" . }}{{ end }}
-{{- mergeOverwrite (dict "pod" $pod "container" $container) $given | toYaml }}
+{{- if $given.container.privileged }}{{ $_ := unset $container "allowPrivilegeEscalation" }}{{ end }}
+{{- $all := mergeOverwrite (dict "pod" $pod "container" $container) $given }}
+{{- with .capabilities }}
+{{- $added := concat . (($all.container.capabilities).add | default list) | uniq }}
+{{- $_ := mergeOverwrite $all.container (dict "capabilities" (dict "add" $added)) }}
+{{- end }}
+{{- toYaml $all }}
 {{- end }}
 
 {{/* Returns the user's affinity as YAML, limited to the nodes of the preset. */}}

@@ -103,6 +103,12 @@ WARNING: alertmanager.namespace has no effect without alertmanager.config.
 WARNING: config.etcd.data_volume has no effect with config.clusters or preset=managed.
 {{- end }}
 
+{{- $rules := .Values.prometheusOperator }}
+{{- $ofControlPlane := and (include "etcd-monitor.place" . | fromYaml) (include "etcd-monitor.keptLabels" (list . $config.etcd) | fromYaml) }}
+{{- if and $ofControlPlane $rules.nativeRules (not $rules.ownClustersOnly) }}
+WARNING: config.etcd.labels do not reach the native alerts, which cover every etcd: set prometheusOperator.ownClustersOnly, or label etcd's targets.
+{{- end }}
+
 {{- $ofAlertmanager := `\{\{([^}]*[\s(|$])?\.(Alerts|Annotations|Common(Labels|Annotations)|GroupLabels|Receiver|Status|StartsAt|EndsAt|GeneratorURL)\b` }}
 {{- range $key, $change := ($config.prometheus).custom_rules }}
 {{- $change = $change | default dict }}

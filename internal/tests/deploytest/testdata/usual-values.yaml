@@ -6,7 +6,7 @@ extraEnv: [{name: GOMEMLIMIT, value: 100MiB}]
 extraVolumes: [{name: ca, configMap: {name: ca}}]
 extraVolumeMounts: [{name: ca, mountPath: /ca}]
 podSecurityContext: {fsGroup: 2000000, runAsGroup: 0}
-securityContext: {readOnlyRootFilesystem: false, runAsNonRoot: true}
+securityContext: {readOnlyRootFilesystem: false, runAsNonRoot: true, capabilities: {add: [KILL]}}
 topologySpreadConstraints: [{maxSkew: 1, topologyKey: zone, whenUnsatisfiable: DoNotSchedule}]
 affinity:
   nodeAffinity:
