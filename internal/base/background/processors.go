@@ -9,6 +9,9 @@ import (
 // fewProcessors is enough for a small exporter. Each further one has its own caches of memory, and a thread.
 const fewProcessors = 2
 
+// useMachine gives the process all processors. A test replaces it, because its machine may have only two.
+var useMachine = runtime.SetDefaultGOMAXPROCS
+
 var processors struct {
 	sync.Mutex // guards the fields below
 
@@ -34,7 +37,7 @@ func changeProcessors(change func()) {
 	switch {
 	case os.Getenv("GOMAXPROCS") != "":
 	case !processors.limited || processors.needsAll > 0:
-		runtime.SetDefaultGOMAXPROCS()
+		useMachine()
 	case runtime.GOMAXPROCS(0) > fewProcessors:
 		runtime.GOMAXPROCS(fewProcessors)
 	}

@@ -6,13 +6,13 @@ import (
 )
 
 func TestProcessorsAreLimitedOnlyIfNothingNeedsThem(t *testing.T) {
-	const many = 32
+	const all, many = 8, 32
 	t.Setenv("GOMAXPROCS", "")
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
-	runtime.SetDefaultGOMAXPROCS()
-	all := runtime.GOMAXPROCS(0)
+	defer func(earlier func()) { useMachine = earlier }(useMachine)
+	useMachine = func() { runtime.GOMAXPROCS(all) }
 
-	// Each change starts from a number that differs from both possible results on any machine.
+	// Each change starts from a number that differs from both possible results.
 	after := func(change func()) int {
 		runtime.GOMAXPROCS(all + many)
 		change()
