@@ -86,7 +86,7 @@ func countRules(counts map[string]int, file map[string]any) {
 		for _, r := range group["rules"].([]any) {
 			rule := r.(map[string]any)
 			for term := range strings.SplitSeq(strings.TrimSpace(fmt.Sprint(rule["expr"])), "\nor ") {
-				rule["expr"] = term
+				rule["expr"] = strings.Trim(term, "()") // the parts group their terms anew
 				counts[fmt.Sprint(group["name"], group["interval"], rule)]++
 			}
 		}

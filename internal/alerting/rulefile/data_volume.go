@@ -65,7 +65,7 @@ func applyVolumes(text []byte, files fs.FS, o Options) ([]byte, error) {
 
 	for _, record := range volumeRecords {
 		terms := lists.Map(o.volumes, func(volume config.DataVolume) string { return volumeTerm(forms[record], volume, o.Site) })
-		expressions[record] = strings.Join(terms, volumeSeparator)
+		expressions[record] = union(terms)
 	}
 
 	return editRules(text, func(rule *yaml.Node) bool {
@@ -74,6 +74,23 @@ func applyVolumes(text []byte, files fs.FS, o Options) ([]byte, error) {
 		}
 		return true
 	})
+}
+
+// longestChain is the number of terms that union joins without parentheses.
+const longestChain = 8
+
+// union joins the terms as a balanced tree. In a chain, Prometheus would copy all series to the left at each "or".
+func union(terms []string) string {
+	if len(terms) <= longestChain {
+		return strings.Join(terms, volumeSeparator)
+	}
+	middle := len(terms) / 2
+	return "(" + union(terms[:middle]) + ")" + volumeSeparator + "(" + union(terms[middle:]) + ")"
+}
+
+// termsOf undoes union. Each term is a call whose last argument is a string.
+func termsOf(expr string) []string {
+	return lists.Map(strings.Split(expr, volumeSeparator), func(term string) string { return strings.Trim(term, "()") + ")" })
 }
 
 // expressionForms returns the expressions of a rule file with slots for a site's labels, by the names of their rules.

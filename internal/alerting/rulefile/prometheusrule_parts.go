@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"go.yaml.in/yaml/v4"
 )
@@ -85,14 +84,13 @@ func halve(groups []ruleGroup) [][]ruleGroup {
 // takeHalfOfVolumes removes the later half of the clusters from each of volumeRecords, and returns rules for them.
 func takeHalfOfVolumes(rules []map[string]any) (moved []map[string]any) {
 	for _, rule := range rules {
-		terms := strings.Split(fmt.Sprint(rule["expr"]), volumeSeparator)
+		terms := termsOf(fmt.Sprint(rule["expr"]))
 		if !slices.Contains(volumeRecords, fmt.Sprint(rule["record"])) || len(terms) < 2 {
 			continue
 		}
 
 		rest := maps.Clone(rule)
-		rule["expr"] = strings.Join(terms[:len(terms)/2], volumeSeparator)
-		rest["expr"] = strings.Join(terms[len(terms)/2:], volumeSeparator)
+		rule["expr"], rest["expr"] = union(terms[:len(terms)/2]), union(terms[len(terms)/2:])
 		moved = append(moved, rest)
 	}
 	return moved

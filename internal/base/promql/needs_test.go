@@ -62,3 +62,22 @@ func TestNormalize(t *testing.T) {
 		}
 	}
 }
+
+func TestNormalizeIgnoresOnlyTheGroupingOfPlainOr(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		one, other string
+		same       bool
+	}{
+		{one: "((a or b) or (c or d))\nor (e or f)", other: "a or b or c or d or e or f", same: true},
+		{one: "a or (b or on (k) c)", other: "a or b or on (k) c"},
+		{one: "a or on (k) (b or c)", other: "a or on (k) b or c"},
+		{one: "a unless (b or c)", other: "a unless b or c"},
+	} {
+		one, err := Normalize(c.one)
+		other, _ := Normalize(c.other)
+		if err != nil || (one == other) != c.same {
+			t.Errorf("%s and %s: %v", one.Exact, other.Exact, err)
+		}
+	}
+}

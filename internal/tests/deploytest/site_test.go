@@ -72,7 +72,11 @@ func TestChartAppliesSiteSettingsLikeRenderCommand(t *testing.T) {
 			text := `{"api": {"external_url": "https://etcd.example.com"}, "prometheus": ` + section +
 				`, "clusters": [
 				{"name": "a", "endpoints": ["127.0.0.1:1"], "labels": {"team": "d$b"}, "data_volume": "{job=\"node\",disk=\"default\"}"},
-				{"name": "b$1", "endpoints": ["127.0.0.1:2"], "data_volume": "job=\"b\""}, {"name": "c", "endpoints": ["127.0.0.1:3"]}]}`
+				{"name": "b$1", "endpoints": ["127.0.0.1:2"], "data_volume": "job=\"b\""}, {"name": "c", "endpoints": ["127.0.0.1:3"]}`
+			for i := range 17 { // enough for a tree of volumes
+				text += fmt.Sprintf(`, {"name": "n%d", "endpoints": ["127.0.0.2:%d"], "data_volume": "n=\"%d\""}`, i, i+1, i)
+			}
+			text += "]}"
 			file := filepath.Join(t.TempDir(), "monitor.yml")
 			etcdtest.OK(t, os.WriteFile(file, []byte(text), 0o600))
 			c, _, err := config.Load(file, config.Overrides{})

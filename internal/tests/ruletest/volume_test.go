@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/prometheus/prometheus/promql/parser"
 	"go.yaml.in/yaml/v4"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/alerting/rulefile"
@@ -116,5 +117,41 @@ func TestVolumeObjectThatIsTooLargeIsDivided(t *testing.T) {
 	objects, err := rules.Manifest{}.Render(rules.Exporter, withFleet(1000))
 	if err != nil || !strings.Contains(string(objects), "name: etcd-monitor-data-volume-part-2\n") {
 		t.Errorf("there is no second part: %v", err)
+	}
+}
+
+// Prometheus copies the series of both sides at each "or", so a rule costs the sum of the depths of its terms.
+func TestVolumeRuleGrowsInStepWithTheClusters(t *testing.T) {
+	t.Parallel()
+	var copies func(parser.Expr) (terms, copied int)
+	copies = func(expr parser.Expr) (terms, copied int) {
+		switch expr := expr.(type) {
+		case *parser.ParenExpr:
+			return copies(expr.Expr)
+		case *parser.BinaryExpr:
+			left, leftCopied := copies(expr.LHS)
+			right, rightCopied := copies(expr.RHS)
+			return left + right, leftCopied + rightCopied + left + right
+		}
+		return 1, 0
+	}
+
+	volumes := make([]config.DataVolume, 1000)
+	for i := range volumes {
+		volumes[i] = config.DataVolume{Cluster: fmt.Sprint(i), Matchers: `job="node"`}
+	}
+	text, err := rules.Render(rulefile.DataVolume, rules.Options{}.WithDataVolumes(volumes))
+	etcdtest.OK(t, err)
+
+	var file struct {
+		Groups []struct{ Rules []struct{ Expr string } }
+	}
+	etcdtest.OK(t, yaml.Unmarshal(text, &file))
+	expr, err := parser.NewParser(parser.Options{}).ParseExpr(file.Groups[0].Rules[0].Expr)
+	etcdtest.OK(t, err)
+
+	// A chain of 1,000 terms copies each 500 times on average, and a perfect tree 10 times.
+	if terms, copied := copies(expr); terms != len(volumes) || copied > 15*terms {
+		t.Errorf("%d terms are copied %d times", terms, copied)
 	}
 }

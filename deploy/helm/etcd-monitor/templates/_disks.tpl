@@ -25,7 +25,7 @@
 {{- if has .record (list "etcd_monitor:volume_avail_bytes" "etcd_monitor:volume_inodes_free_ratio") }}
 {{- $terms := list }}
 {{- range $clusters }}{{ $terms = append $terms (include "etcd-monitor.disks.term" (dict "root" $root "cluster" . "index" $i)) }}{{ end }}
-{{- $_ := set $rule "expr" (join "\nor " $terms) }}
+{{- $_ := set $rule "expr" (include "etcd-monitor.disks.union" $terms) }}
 {{- else if eq (.alert | default "") "EtcdDataVolumeNoRoomToDefragment" }}
 {{- /* node_exporter's targets need not agree with etcd's on a kept label. */}}
 {{- $_ := set $rule "expr" (replace (prepend $site.keep $site.cluster | join ", " | printf "(%s)") (printf "(%s)" $site.cluster) .expr) }}
@@ -34,6 +34,14 @@
 
 {{- $mayHoldImages := and (not (first $clusters).data_volume) (include "etcd-monitor.place" $root | fromYaml).data }}
 {{- if $mayHoldImages }}{{ include "etcd-monitor.disks.allowForKubelet" . }}{{ end }}
+{{- end }}
+
+{{/* Joins a list of terms as a balanced tree, which costs Prometheus less than a long chain. */}}
+{{- define "etcd-monitor.disks.union" -}}
+{{- $middle := div (len .) 2 }}
+{{- if le (len .) 8 }}{{ join "\nor " . }}
+{{- else }}{{ printf "(%s)\nor (%s)" (include "etcd-monitor.disks.union" (slice . 0 $middle)) (include "etcd-monitor.disks.union" (slice . $middle)) }}
+{{- end }}
 {{- end }}
 
 {{/* Returns the expression of the rule at .index for .cluster. */}}
