@@ -22,6 +22,8 @@ const (
 	// minLatencyFraction is the fraction of the request latency that a delay must explain to count as a
 	// bottleneck.
 	minLatencyFraction = 0.25
+	// maxFailedFraction is the fraction of failed operations above which no resource is blamed.
+	maxFailedFraction = 0.01
 )
 
 // These are the minimum sample sizes for identifying a bottleneck. minRoundTrips is low because a
@@ -64,7 +66,7 @@ type bottleneckCandidate struct {
 // bottleneck derives the bottleneck from the other parts of a report. It names long syncs even if they
 // are not the bottleneck, because no percentile in the report shows them.
 func bottleneck(r Report) Bottleneck {
-	b := busiestResource(r)
+	b := accountForErrors(r, busiestResource(r))
 	for _, m := range r.Server.Members {
 		for _, syncs := range []string{m.describeLongFsyncs(), m.describeLongCommits()} {
 			named := slices.ContainsFunc(b.Evidence, func(evidence string) bool {
@@ -75,6 +77,27 @@ func bottleneck(r Report) Bottleneck {
 			}
 		}
 	}
+	return b
+}
+
+// accountForErrors puts failed operations first in the evidence. If there are many, it withdraws the verdict:
+// the latencies cover only the successes, and rejections alone can keep a client or a member busy.
+func accountForErrors(r Report, b Bottleneck) Bottleneck {
+	o := r.Operations
+	if o.Failed == 0 {
+		return b
+	}
+
+	failedFraction := float64(o.Failed) / float64(o.Total())
+	if failedFraction > maxFailedFraction && b.What != "unknown" {
+		b.What, b.Evidence[0] = "unknown", "also "+b.What+": "+b.Evidence[0]
+	}
+
+	failures := fmt.Sprintf("%d of %d operations failed", o.Failed, o.Total())
+	if len(r.Errors) > 0 {
+		failures += fmt.Sprintf(", most often with %s (%s)", r.Errors[0].Code, r.Errors[0].Text)
+	}
+	b.Evidence = slices.Insert(b.Evidence, 0, failures)
 	return b
 }
 
@@ -146,6 +169,8 @@ func explainNoBottleneck(r Report) Bottleneck {
 	switch {
 	case !anyMetrics:
 		b.Evidence = []string{"no member's metrics could be read both before and after the run"}
+	case r.Operations.Failed > 0:
+		b.Evidence = append([]string{"the resource behind that is unknown"}, unchecked...)
 	case len(unchecked) > 0:
 		b.Evidence = append([]string{"nothing that was measured is at its limit"}, unchecked...)
 	case !keptUp:

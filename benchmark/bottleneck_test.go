@@ -20,6 +20,9 @@ func TestBottleneckIsIdentifiedFromMetrics(t *testing.T) {
 		paced(r)
 		r.Latency.P99, r.Latency.Max = v(0.7), v(0.8)
 	}
+	refuse := func(r *Report, n int64) {
+		r.Operations.Failed, r.Errors = n, []ErrorReport{{Code: "ResourceExhausted", Count: n, Text: "too many requests"}}
+	}
 	twoStalls := &LongSyncs{Count: 2, LongestAbove: 0.512}
 
 	for _, c := range []struct {
@@ -31,6 +34,21 @@ func TestBottleneckIsIdentifiedFromMetrics(t *testing.T) {
 		{name: "the schedule is kept by failures", want: "unknown", change: func(_ *MemberReport, r *Report) {
 			r.Schedule, r.Operations.Failed = &Schedule{Offered: 100, Achieved: 100}, 500
 		}},
+		{name: "most requests are refused", want: "unknown", says: "too many requests", change: func(_ *MemberReport, r *Report) { refuse(r, 49_000) }},
+		{name: "one request is refused", want: "unknown", says: "too many requests", change: func(_ *MemberReport, r *Report) { refuse(r, 1) }},
+		{name: "all requests are refused", want: "unknown", says: "too many requests", change: func(_ *MemberReport, r *Report) {
+			refuse(r, 1000)
+			r.Operations.Succeeded = 0
+		}},
+		{name: "refusals keep the client busy", want: "unknown", says: "also client", change: func(_ *MemberReport, r *Report) {
+			refuse(r, 49_000)
+			r.Server.Client.CPUSeconds = v(39)
+		}},
+		{name: "refusals and an unknown member", want: "unknown", says: "m1 could not be read", change: func(_ *MemberReport, r *Report) {
+			refuse(r, 1)
+			r.Server.Members = []MemberReport{{Member: "m1"}}
+		}},
+		{name: "a slow disk and one refusal", want: "disk", says: "too many requests", change: func(m *MemberReport, r *Report) { slowDisk(m, r); refuse(r, 1) }},
 		{name: "no metrics", want: "unknown", says: "metrics", change: func(m *MemberReport, _ *Report) { *m = MemberReport{Member: "m0"} }},
 		{name: "few operations", want: "unknown", says: "too few", change: func(m *MemberReport, r *Report) { slowDisk(m, r); r.Operations.Succeeded = 9 }},
 		{name: "a short run", want: "unknown", says: "too few", change: func(_ *MemberReport, r *Report) { r.Duration = 0.1 }},
@@ -114,6 +132,9 @@ func TestBottleneckIsIdentifiedFromMetrics(t *testing.T) {
 		got := bottleneck(r)
 		if evidence := strings.Join(got.Evidence, "; "); got.What != c.want || evidence == "" || c.says != "" && strings.Count(evidence, c.says) != 1 {
 			t.Errorf("%s: %+v, want %s and %q", c.name, got, c.want, c.says)
+		}
+		if evidence := strings.Join(got.Evidence, "; "); r.Operations.Failed > 0 && strings.Contains(evidence, "nothing that was measured") {
+			t.Errorf("%s: requests failed, but: %s", c.name, evidence)
 		}
 	}
 }
