@@ -58,3 +58,17 @@ func (d *driver) checkAccess(ctx context.Context, k keyspace, needsRead bool) er
 		"have root grant access to one of the user's roles: etcdctl role grant-permission ROLE --prefix=true readwrite %s",
 		user, strings.Join(missingPermissions, " and "), prefix, display.ShellQuote(prefix))
 }
+
+// mayHoldKeys reports whether the cluster holds any key, or does not tell.
+func (d *driver) mayHoldKeys(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, accessTimeout)
+	defer cancel()
+	c, err := d.newCaller(ctx, 0)
+	if err != nil {
+		return true
+	}
+	defer c.close()
+
+	response, err := c.do(rpc.Range, &pb.RangeRequest{Key: []byte{0}, RangeEnd: []byte{0}, CountOnly: true})
+	return err != nil || varintField(response, rangeCountField) > 0
+}

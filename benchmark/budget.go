@@ -17,7 +17,8 @@ import (
 //
 // Each write therefore reserves its worst-case size before it is sent, and is not sent if it might
 // not fit. The reservation is released once a polled size is certain to include the write. Failed
-// writes keep their reservation, because etcd may have applied them anyway.
+// writes keep their reservation, because etcd may have applied them anyway. Other runs cannot see
+// the reservations, so these are also limited to the share of the run's seat.
 type quotaBudget struct {
 	// maxFraction is the fraction of its quota that a database may fill. Zero disables the limit.
 	maxFraction float64
@@ -34,6 +35,9 @@ type quotaBudget struct {
 	mu        sync.Mutex  // guards the fields below
 	checks    []sizeCheck // recent size checks, oldest first
 	databases map[cluster.ID]database
+	first     firstStatuses
+	share     float64 // fraction of the free quota that may be reserved
+	guest     bool    // whether the run must leave half of the quota that was free at its start
 }
 
 // sizeCheck records the run's progress at the time the database sizes were polled.
@@ -48,6 +52,7 @@ type database struct {
 	label         string
 	at            time.Time // when the values below were read
 	size          float64   // bytes
+	firstSize     float64   // bytes at the start of the run
 	quota         float64   // bytes
 	includedBytes int64     // acknowledged bytes that are already counted in size
 }
@@ -65,7 +70,10 @@ const (
 func newQuotaBudget(c Config) *quotaBudget {
 	b := &quotaBudget{
 		maxFraction: c.Fuse.QuotaShare, keySpace: c.keyCount(), fragmentation: maxFragmentation(c.KeySize + c.ValueSize),
-		databases: map[cluster.ID]database{},
+		databases: map[cluster.ID]database{}, first: c.first, share: 1,
+	}
+	if b.first == nil {
+		b.first = firstStatuses{}
 	}
 	b.txnKeys.Store(1)
 	if c.Type == Txns {
@@ -132,10 +140,6 @@ func (b *quotaBudget) beginCheck() sizeCheck {
 // update stores the polled database sizes and recalculates b.limit. Members that did not respond
 // keep their previous sizes.
 func (b *quotaBudget) update(check sizeCheck, v cluster.Verdict, quotas map[cluster.ID]cluster.Quota) {
-	if b.maxFraction <= 0 {
-		return
-	}
-
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
@@ -146,6 +150,9 @@ func (b *quotaBudget) update(check sizeCheck, v cluster.Verdict, quotas map[clus
 		check.index = max(check.index, m.Status.RaftIndex.Or(check.index))
 		quota, known := quotas[m.ID]
 		size, sizeKnown := m.Status.DBSize.Get()
+		if sizeKnown && b.first[m.ID] == nil {
+			b.first[m.ID] = m.Status
+		}
 		if !known || !sizeKnown {
 			continue
 		}
@@ -153,7 +160,7 @@ func (b *quotaBudget) update(check sizeCheck, v cluster.Verdict, quotas map[clus
 		// If the applied index is unknown, assume that the member has applied no further writes.
 		appliedIndex := m.Status.Applied.Or(0)
 		b.databases[m.ID] = database{
-			label: m.Label, at: check.at, size: float64(size), quota: quota.Bytes,
+			label: m.Label, at: check.at, size: float64(size), firstSize: float64(b.first[m.ID].DBSize.Or(0)), quota: quota.Bytes,
 			includedBytes: max(b.databases[m.ID].includedBytes, b.includedBytes(check.at, appliedIndex)),
 		}
 	}
@@ -170,6 +177,25 @@ func (b *quotaBudget) update(check sizeCheck, v cluster.Verdict, quotas map[clus
 	b.limit.Store(limit)
 }
 
+// setShare and setGuest take effect at the next update.
+func (b *quotaBudget) setShare(share float64) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.share = share
+}
+
+func (b *quotaBudget) setGuest(guest bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.guest = guest
+}
+
+func (b *quotaBudget) firstStatus(id cluster.ID) *cluster.Status {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.first[id]
+}
+
 // includedBytes returns how many of the bytes written by the run are definitely included in a member's
 // database size, given the time of the poll and the applied index that the member reported.
 func (b *quotaBudget) includedBytes(at time.Time, appliedIndex uint64) int64 {
@@ -182,10 +208,22 @@ func (b *quotaBudget) includedBytes(at time.Time, appliedIndex uint64) int64 {
 	return bytes
 }
 
-// limitOf returns the total number of bytes that the run may write before database d could fill
-// b.maxFraction of its quota.
+// ceilingOf returns the size up to which the run may fill database d, and the rule that sets it.
+func (b *quotaBudget) ceilingOf(d database) (bytes float64, rule string) {
+	bytes, rule = b.maxFraction*d.quota, "set --fuse-quota-share to change that limit"
+	if half := (d.firstSize + d.quota) / 2; b.guest && half < bytes {
+		bytes, rule = half, "the cluster may hold other keys, so a run takes only half of the free quota unless you set --fuse-quota-share"
+	}
+	if shared := d.size + b.share*(d.quota-d.size); shared < bytes {
+		bytes, rule = shared, "whatever --fuse-quota-share allows, the latest writes must leave room for other runs: lower --rate, --clients or --value-size"
+	}
+	return bytes, rule
+}
+
+// limitOf returns the total number of bytes that the run may write before database d could reach its ceiling.
 func (b *quotaBudget) limitOf(d database) int64 {
-	headroom := b.maxFraction*d.quota - d.size - b.fragmentation
+	ceiling, _ := b.ceilingOf(d)
+	headroom := ceiling - d.size - b.fragmentation
 	if headroom >= math.MaxInt64/2 {
 		return math.MaxInt64
 	}
@@ -203,9 +241,11 @@ func (b *quotaBudget) exhaustedError() error {
 			fullestDB = d
 		}
 	}
-	return fmt.Errorf("with further writes, the database of member %s could reach %s of its quota of %s (its size was %s when checked %s ago)",
-		fullestDB.label, formatPercent(100*b.maxFraction), formatMiB(fullestDB.quota),
-		formatMiB(fullestDB.size), display.PreciseSeconds(time.Since(fullestDB.at).Seconds()))
+
+	ceiling, rule := b.ceilingOf(fullestDB)
+	return fmt.Errorf("with further writes, the database of member %s could reach %s of its quota of %s (its size was %s when checked %s ago); %s",
+		fullestDB.label, formatPercent(100*ceiling/fullestDB.quota), formatMiB(fullestDB.quota),
+		formatMiB(fullestDB.size), display.PreciseSeconds(time.Since(fullestDB.at).Seconds()), rule)
 }
 
 func formatMiB(bytes float64) string { return fmt.Sprintf("%.1f MiB", bytes/(1<<20)) }

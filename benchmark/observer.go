@@ -160,6 +160,18 @@ func (o *observer) endpointFor(index int) (string, error) {
 	return "", errors.New("no voting member is responding at the configured endpoints")
 }
 
+// poll updates the budget, and returns an error if the cluster has reached a safety limit.
+func (o *observer) poll(ctx context.Context) error {
+	check := o.budget.beginCheck()
+	v := o.scouts.survey(ctx, o.observe(ctx), 1)
+	quotas := o.quotas(v, o.c.Cluster.QuotaBytes)
+	o.budget.update(check, v, quotas)
+	if err := o.c.Fuse.check(v, quotas); err != nil {
+		return fuseError{err}
+	}
+	return nil
+}
+
 // monitor observes the cluster until ctx ends. It moves connections after a leader change, and
 // stops the run if a safety limit in Config.Fuse is reached.
 func (o *observer) monitor(ctx context.Context, d *driver) {
@@ -173,12 +185,8 @@ func (o *observer) monitor(ctx context.Context, d *driver) {
 		case <-o.wake:
 		}
 
-		check := o.budget.beginCheck()
-		v := o.scouts.survey(ctx, o.observe(ctx), 1)
-		quotas := o.quotas(v, o.c.Cluster.QuotaBytes)
-		o.budget.update(check, v, quotas)
-		if err := o.c.Fuse.check(v, quotas); err != nil {
-			d.fail(fuseError{err})
+		if err := o.poll(ctx); err != nil {
+			d.fail(err)
 			return
 		}
 

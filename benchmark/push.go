@@ -38,12 +38,11 @@ const (
 	sloTargetMetric   = "etcd_monitor_benchmark_slo_target"
 )
 
-// Push sends a run's outcome to the Pushgateway, grouped by cluster and benchmark type. A complete run
+// Push sends a run's outcome to the Pushgateway, grouped by cluster, type and scenario. A complete run
 // replaces the previous results; an incomplete run leaves them in place. If success is false, a successful or
 // missing outcome is pushed as OutcomeFailed.
 func (g Gateway) Push(ctx context.Context, r Report, success bool) error {
 	r.Outcome = r.pushedOutcome(success)
-	group := pushgateway.Group{Cluster: r.Cluster, Type: r.Type}
 	metrics := outcomeMetrics(r.Outcome, time.Now(), g.Interval)
 
 	send := g.Add
@@ -62,7 +61,7 @@ func (g Gateway) Push(ctx context.Context, r Report, success bool) error {
 	if err != nil {
 		return fmt.Errorf("pushgateway: %w", err)
 	}
-	return send(ctx, group, gauges)
+	return send(ctx, r.Group(), gauges)
 }
 
 // pushedOutcome returns the outcome to push. It derives one if the report has none, and turns a
@@ -90,8 +89,7 @@ func (g Gateway) replacementMetrics(ctx context.Context, r Report, outcome []met
 		return metrics, nil
 	}
 
-	group := pushgateway.Group{Cluster: r.Cluster, Type: r.Type}
-	previous, err := g.Gauges(ctx, group, intervalMetric, lastSuccessMetric, sloMetMetric, sloTargetMetric)
+	previous, err := g.Gauges(ctx, r.Group(), intervalMetric, lastSuccessMetric, sloMetMetric, sloTargetMetric)
 	if err != nil {
 		return metrics, err
 	}
@@ -122,6 +120,7 @@ type metric struct {
 	// label is the name of the metric's only label. It is empty if the metric has no label.
 	label  string
 	values valuesByLabel
+	info   prometheus.Labels // takes the place of label
 }
 
 // valuesByLabel maps each label value of a metric to its sample value. Values that were not measured
@@ -169,6 +168,7 @@ func resultMetrics(r Report) []metric {
 		}
 	}
 	return []metric{
+		{name: "etcd_monitor_benchmark_info", help: "Settings, etcd version and labels of the results.", values: singleValue(1), info: r.infoLabels()},
 		{name: "etcd_monitor_benchmark_throughput_ops_per_second", help: "Successful operations per second.", values: singleValue(r.Throughput)},
 		{name: "etcd_monitor_benchmark_latency_p50_seconds", help: "Median latency.", values: optionalValue(r.Latency.P50)},
 		{name: "etcd_monitor_benchmark_latency_p95_seconds", help: "95th percentile of latency.", values: optionalValue(r.Latency.P95)},
@@ -208,7 +208,7 @@ func gatherer(metrics []metric) (prometheus.Gatherer, error) {
 	registry := prometheus.NewRegistry()
 	for _, m := range metrics {
 		for value, v := range m.values {
-			o := prometheus.GaugeOpts{Name: m.name, Help: m.help}
+			o := prometheus.GaugeOpts{Name: m.name, Help: m.help, ConstLabels: m.info}
 			if m.label != "" {
 				o.ConstLabels = prometheus.Labels{m.label: value}
 			}

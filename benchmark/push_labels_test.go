@@ -51,3 +51,36 @@ func TestTwoSitesShareAPushgateway(t *testing.T) {
 		return !strings.Contains(got, "paris") && strings.Contains(got, york)
 	})
 }
+
+func TestScenariosHaveTheirOwnGroups(t *testing.T) {
+	suite.Integration(t)
+	g, read := gateway(t)
+	scenarios := []string{"", "large", "a/b", "a b", "a+b", "a%20b", "größe", "../..", "a?b#c"}
+	report := func(scenario, commit string) Report {
+		r := sampleReport()
+		r.Scenario, r.Labels, r.Settings.Connections = scenario, map[string]string{"commit": commit}, 7
+		r.Server.Members = []MemberReport{{Version: "3.7.3"}, {}, {Version: "3.6.16"}, {Version: "3.7.3"}}
+		return r
+	}
+	for _, commit := range []string{"old", "new"} {
+		for _, scenario := range scenarios {
+			etcdtest.OK(t, g.Push(t.Context(), report(scenario, commit), true))
+		}
+	}
+
+	const info = `cluster="prod/eu 1",commit="new",instance="",job="etcd-monitor-benchmark",server_version="3.6.16,3.7.3",setting_connections="7"`
+	got := read("/metrics")
+	if strings.Count(got, info) != len(scenarios) || strings.Count(got, "commit=") != len(scenarios) {
+		t.Errorf("want one info series for each scenario in:\n%s", got)
+	}
+
+	for i, scenario := range scenarios {
+		if scenario != "" && !strings.Contains(read("/metrics"), pushgateway.ScenarioLabel+`="`+scenario+`"`) {
+			t.Errorf("the scenario %q is missing", scenario)
+		}
+		etcdtest.OK(t, g.Delete(t.Context(), report(scenario, "").Group()))
+		etcdtest.Eventually(t, time.Minute, "only one group to be deleted", func() bool {
+			return strings.Count(read("/metrics"), info) == len(scenarios)-i-1
+		})
+	}
+}

@@ -21,6 +21,8 @@ const Schema = "etcd-monitor.benchmark/1"
 // Report is the result of a run. Times are in seconds. Values that could not be
 // measured are null.
 type Report struct {
+	Identity
+
 	Schema   string    `json:"schema"`
 	Cluster  string    `json:"cluster"`
 	Type     string    `json:"type"`
@@ -39,6 +41,8 @@ type Report struct {
 	Interrupted bool   `json:"interrupted"`
 	Stopped     string `json:"stopped,omitempty"` // why the run ended early
 	Leftover    string `json:"leftover,omitempty"`
+	// Growth is how much more data the database held after the cleanup than before the run.
+	Growth *int64 `json:"history_bytes"`
 	// Warnings says what the run could not protect or do as asked, as far as that was known at its start.
 	Warnings []string `json:"warnings,omitempty"`
 

@@ -85,6 +85,16 @@ func execute(ctx context.Context, c Config, e rpc.Engine, selfCheck bool, measur
 		return Report{}, err
 	}
 
+	o.budget.setGuest(c.Fuse.Guest && r.mayHoldKeys(r.ctx))
+	leaveSeat, err := r.holdSeat()
+	if err != nil {
+		return Report{}, err
+	}
+	if err := o.poll(r.ctx); err != nil { // Other runs may have written since the preflight check.
+		leaveSeat(context.WithoutCancel(ctx))
+		return Report{}, err
+	}
+
 	monitorCtx, stopMonitor := context.WithCancel(r.ctx)
 	r.goroutines.Go(func() { o.monitor(monitorCtx, r.driver) })
 	report, err := measure(r)
@@ -97,9 +107,17 @@ func execute(ctx context.Context, c Config, e rpc.Engine, selfCheck bool, measur
 	if err != nil {
 		timeout /= 10 // exit quickly after an interrupt or a cluster failure
 	}
-	if cleanErr := r.clean(context.WithoutCancel(ctx), r.keys, timeout); cleanErr != nil {
+	cleanCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
+	defer cancel()
+	defer leaveSeat(cleanCtx)
+	if cleanErr := r.clean(cleanCtx, r.keys, timeout); cleanErr != nil {
 		report.Leftover = cleanErr.Error()
 		err = errors.Join(err, cleanErr)
+	}
+
+	report.Growth = o.growth(cleanCtx)
+	if err != nil && report.Schema == "" {
+		err = fmt.Errorf("%w\n%s", err, describeHistory(report.Growth))
 	}
 	return report, err
 }

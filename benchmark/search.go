@@ -40,12 +40,14 @@ func (s Search) run(ctx context.Context, c Config) (Report, error) {
 	case !(s.From > 0 && s.Most >= s.From), s.Step < time.Second:
 		return Report{}, fmt.Errorf("the starting rate (%s) must be above 0 and must not exceed the maximum rate (%s), and each step (%v) must last at least 1s",
 			formatSetting(s.From), formatSetting(s.Most), s.Step)
+	case s.Most > maxRate:
+		return Report{}, fmt.Errorf("the maximum rate (--find-most) must not exceed %d", int(maxRate))
 	case s.From*s.Step.Seconds() < minOpsForP99:
 		return Report{}, fmt.Errorf("the first step (%s operations per second for %v) is too small: measuring a p99 needs %d operations; "+
 			"increase the starting rate or the step duration", formatSetting(s.From), s.Step, minOpsForP99)
 	}
 
-	c.Ops, c.Duration = 0, s.Step
+	c.Ops, c.Duration, c.first = 0, s.Step, firstStatuses{}
 	// Clear the throughput targets. Otherwise, every step below the target rate would miss the SLO.
 	c.SLO.ReadThroughput, c.SLO.WriteThroughput = 0, 0
 
@@ -77,7 +79,11 @@ func (s Search) tryRates(measureAt func(rate float64) (Report, error)) (Report, 
 
 	for lowestFailing == 0 && highestPassing < s.Most || highestPassing > 0 && lowestFailing > highestPassing*(1+searchPrecision) {
 		r, err := measureAt(rate)
+		best.Growth = r.Growth // It includes the earlier steps.
 		if err != nil {
+			if best.Schema == "" {
+				best = r // The partial report says what the step left behind.
+			}
 			return best, fmt.Errorf("%w\nthe search stopped at %s operations per second", err, formatNumber(rate))
 		}
 

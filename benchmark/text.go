@@ -2,6 +2,7 @@ package benchmark
 
 import (
 	"bufio"
+	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -29,6 +30,7 @@ func (r Report) WriteText(w io.Writer) error {
 	}
 
 	t.server(r)
+	t.line("  %s", describeHistory(r.Growth))
 	t.search(r)
 	t.slos(r)
 	if r.Leftover != "" {
@@ -61,6 +63,8 @@ func (t *textWriter) table(headings string, rows [][]string) {
 func (t *textWriter) heading(r Report) {
 	s := r.Settings
 	t.line("%s on cluster %s, engine %s", r.Type, r.Cluster, r.Engine)
+	fmt.Fprint(t, r.Lines())
+	t.line("  etcd %s", cmp.Or(r.etcdVersions(), "of an unknown version"))
 	if r.Note != "" {
 		t.line("  %s", r.Note)
 	}

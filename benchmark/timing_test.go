@@ -245,7 +245,7 @@ func TestWatchRunCountsMissingEvents(t *testing.T) {
 		r := mustComplete(t, cfg, Operations{Succeeded: 300})
 
 		took := time.Since(r.Started).Round(100 * time.Millisecond) // without the round trips of the clean-up
-		if *r.Deliveries != (Deliveries{Missing: 300 * int64(cfg.Watchers), InSeries: true}) || took != cfg.Duration+cfg.Timeout {
+		if *r.Deliveries != (Deliveries{Missing: 300 * int64(cfg.Watchers), InSeries: true}) || took != cfg.Duration+cfg.Timeout+settleTime {
 			t.Errorf("%+v after %v", *r.Deliveries, took)
 		}
 	})

@@ -15,7 +15,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/logging"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
-	"github.com/etcd-monitor/etcd-monitor/internal/pushgateway"
 )
 
 // These exit codes are specific to the benchmark command.
@@ -33,6 +32,8 @@ type benchmarkFlags struct {
 	format    string
 	output    string
 	quiet     bool
+	labels    []string           // as NAME=VALUE
+	identity  benchmark.Identity // parseLabels fills in its labels
 	push      pushFlags
 	find      rateSearchFlags
 }
@@ -48,6 +49,9 @@ func newBenchmarkFlags(cmd *kingpin.CmdClause) *benchmarkFlags {
 	cli.SetFlag(cmd, &f.format, "format", "text", "Output format: text or json.", cli.OneOf("text", "json")).NoEnvar()
 	cmd.Flag("output", "Also write the report to this file, as JSON.").NoEnvar().StringVar(&f.output)
 	cmd.Flag("quiet", "Do not show progress.").NoEnvar().BoolVar(&f.quiet)
+	cli.SetFlag(cmd, &f.identity.Scenario, "scenario", "", "Name of this load. "+
+		"Each scenario has its own results in the Pushgateway, and its own alerts.", parseScenario).NoEnvar()
+	cmd.Flag("label", "Describe the result with NAME=VALUE, such as commit=abc. Can be repeated.").NoEnvar().StringsVar(&f.labels)
 	f.push.add(cmd)
 	f.find.add(cmd)
 	return f
@@ -154,18 +158,21 @@ func (f *benchmarkFlags) run(ctx context.Context, kind string, stdout, stderr io
 	if err := f.push.check(gateway); err != nil {
 		return cli.UsageError(err)
 	}
+	if err := f.parseLabels(gateway, c.Cluster.Name); err != nil {
+		return cli.UsageError(err)
+	}
 	f.settings.Warn(stderr, slices.Concat(f.push.noEffect(gateway), f.noEffect(c, file.Benchmark()))...)
 	f.settings.WarnUnusedKeys(stderr, file, "benchmark.default")
 	f.settings.Print(stderr, unjudgedTargets(file, c))
 
+	emptyReport := benchmark.Report{Identity: f.identity, Cluster: c.Cluster.Name, Type: c.Type}
 	if f.push.delete {
-		return gateway.Delete(ctx, pushgateway.Group{Cluster: c.Cluster.Name, Type: c.Type})
+		return gateway.Delete(ctx, emptyReport.Group())
 	}
 
 	if err := f.checkOutput(); err != nil {
 		return err
 	}
-	emptyReport := benchmark.Report{Cluster: c.Cluster.Name, Type: c.Type}
 	if c.Cluster, err = cli.WithEndpoints(ctx, c.Cluster); err != nil {
 		return f.finish(ctx, emptyReport, gateway, err, stdout, stderr)
 	}
@@ -196,7 +203,8 @@ func (f *benchmarkFlags) run(ctx context.Context, kind string, stdout, stderr io
 		}
 	}
 
-	report.Cluster, report.Type = c.Cluster.Name, c.Type // These fields are empty if the run failed before measuring anything.
+	// The cluster and type are empty if the run failed before measuring anything.
+	report.Identity, report.Cluster, report.Type = f.identity, c.Cluster.Name, c.Type
 	return f.finish(ctx, report, gateway, cli.UnfinishedError(err), stdout, stderr)
 }
 
@@ -227,7 +235,7 @@ func pushReport(ctx context.Context, g benchmark.Gateway, r benchmark.Report, st
 	if r.Outcome == benchmark.OutcomePassed && !r.HasTarget() {
 		pushed = "results" // Nothing was judged, so the message must not say "passed".
 	}
-	fmt.Fprintf(stderr, "etcd-monitor: %s pushed to %s\n", pushed, g.Destination(pushgateway.Group{Cluster: r.Cluster, Type: r.Type}))
+	fmt.Fprintf(stderr, "etcd-monitor: %s pushed to %s\n", pushed, g.Destination(r.Group()))
 	return nil
 }
 

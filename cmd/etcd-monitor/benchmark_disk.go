@@ -18,7 +18,7 @@ import (
 
 // diskFlagExceptions lists the flags that apply to the disk benchmark. Any other flag causes a "has no
 // effect" warning.
-const diskFlagExceptions = "!force !disk-name !duration !timeout !slo-p99-ms !format !output !quiet " +
+const diskFlagExceptions = "!force !disk-name !duration !timeout !slo-p99-ms !format !output !quiet !scenario !label " +
 	"!pushgateway.* !prometheus.* !push-required !config.file !cluster !cluster.name"
 
 type diskFlags struct {
@@ -53,8 +53,11 @@ func (f *diskFlags) run(ctx context.Context, stdout, stderr io.Writer) error {
 	if err != nil {
 		return err
 	}
+	if err := f.parseLabels(dest.gateway, dest.cluster); err != nil {
+		return cli.UsageError(err)
+	}
 	if f.push.delete {
-		return dest.gateway.Delete(ctx, pushgateway.Group{Cluster: dest.cluster, Type: dest.kind})
+		return dest.gateway.Delete(ctx, pushgateway.Group{Cluster: dest.cluster, Type: dest.kind, Scenario: f.identity.Scenario})
 	}
 	if err := f.checkOutput(); err != nil {
 		return err
@@ -68,6 +71,7 @@ func (f *diskFlags) run(ctx context.Context, stdout, stderr io.Writer) error {
 	report, err := diskbench.Run(ctx, c)
 	bar.clear()
 
+	report.Identity = f.identity
 	return f.finishDisk(ctx, &report, dest, err, stdout, stderr)
 }
 

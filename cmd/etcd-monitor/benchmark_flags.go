@@ -86,8 +86,9 @@ func addOverrides(cmd *kingpin.CmdClause) []*override {
 		addOverride(cmd, "cleanup", "Delete the benchmark's keys afterwards. Default: on.", cli.Bool, func(c *config, on bool) { c.Keep = !on }),
 		addOverride(cmd, "cleanup-timeout", "Timeout for the cleanup. After an interrupt, a tenth of this time is allowed. Default: 1m.",
 			cli.Duration(0), func(c *config, d time.Duration) { c.CleanupTimeout = d }),
-		addOverride(cmd, "fuse-quota-share", "Stop before a database exceeds this fraction of its space quota; 0 for no limit. Default: 0.8.",
-			cli.Number, func(c *config, v float64) { c.Fuse.QuotaShare = v }),
+		addOverride(cmd, "fuse-quota-share", "Stop before a database exceeds this fraction of its space quota; 0 for no limit. "+
+			"Default: 0.8, but at most half of the free quota if the cluster may hold other keys.",
+			cli.Number, func(c *config, v float64) { c.Fuse.QuotaShare, c.Fuse.Guest = v, false }),
 		addOverride(cmd, "fuse-alarm", "Stop if an etcd alarm becomes active. Default: on.", cli.Bool, func(c *config, on bool) { c.Fuse.Alarm = on }),
 		addOverride(cmd, "fuse-leader-change", "Stop if the leader changes.", cli.Bool, func(c *config, on bool) { c.Fuse.LeaderChange = on }),
 		addOverride(cmd, "max-error-rate", "Maximum fraction of failed operations. If exceeded, the exit code is 4. Default: 0.01.",
@@ -151,6 +152,32 @@ func parseSLOProfile(s string) (benchmark.SLO, error) {
 		return benchmark.HighThroughputSLO(), nil
 	}
 	return benchmark.SLO{}, fmt.Errorf("%q is not one of none, high-throughput", s)
+}
+
+func parseScenario(s string) (string, error) {
+	if s == "." || s == ".." { // The name becomes part of a URL's path.
+		return "", fmt.Errorf("must not be %q", s)
+	}
+	return s, benchmark.CheckLabelValue(s)
+}
+
+// parseLabels stores the values of --label in f.identity. Which names are free depends on the configuration.
+func (f *benchmarkFlags) parseLabels(g benchmark.Gateway, cluster string) error {
+	f.identity.Labels = map[string]string{}
+	for _, label := range f.labels {
+		name, value, _ := strings.Cut(label, "=")
+		if err := g.CheckLabelName(cluster, name); err != nil {
+			return fmt.Errorf("--label: %w", err)
+		}
+		if err := benchmark.CheckLabelValue(value); err != nil {
+			return fmt.Errorf("--label: the value in %s=VALUE %w", name, err)
+		}
+		if _, repeated := f.identity.Labels[name]; repeated {
+			return fmt.Errorf("--label: %s is given twice", name)
+		}
+		f.identity.Labels[name] = value
+	}
+	return nil
 }
 
 func parseCount(s string) (int64, error) {

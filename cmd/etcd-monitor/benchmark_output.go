@@ -49,7 +49,7 @@ func (f *pushFlags) add(cmd *kingpin.CmdClause) {
 		})
 	cli.SetFlag(cmd, &f.interval, "pushgateway.expected-interval", "", "How often this benchmark is expected to run. "+
 		"An alert fires if results are overdue.", cli.Duration(0))
-	cmd.Flag("pushgateway.delete", "Delete the results for this cluster and benchmark type from the Pushgateway instead of "+
+	cmd.Flag("pushgateway.delete", "Delete the results for this cluster, type and scenario from the Pushgateway instead of "+
 		"running a benchmark.").NoEnvar().BoolVar(&f.delete)
 	cmd.Flag("push-required", "Exit with code 5 if the results cannot be pushed. "+
 		"By default, a failed push only causes a warning.").NoEnvar().BoolVar(&f.required)
@@ -116,7 +116,7 @@ func (f *pushFlags) noEffect(g benchmark.Gateway) []cli.NoEffectRule {
 		{When: g.Username == "", Flags: "pushgateway.password-file", Why: "it needs --pushgateway.username"},
 		{
 			When:  f.delete,
-			Flags: "* !pushgateway.* !prometheus.* pushgateway.expected-interval !config.file !cluster !cluster.name !benchmark-type !disk-name",
+			Flags: "* !pushgateway.* !prometheus.* pushgateway.expected-interval !config.file !cluster !cluster.name !benchmark-type !disk-name !scenario",
 			Why:   "--pushgateway.delete does not run a benchmark",
 		},
 	}

@@ -144,9 +144,9 @@ func (f *File) WatchdogHasReceiver() bool {
 // series that the rules read. If one of them were configured as an identifying label, joins on it would match
 // nothing and their alerts would never fire.
 var TakenLabels = strings.Fields(`
-	alarm alarm_type alertname alertstate benchmark branch bucket cause client_version cluster_id code collector
-	dry_run either endpoint exported_cluster exported_endpoint exported_service fault_severity field file goarch goos
-	goversion group grpc_code grpc_method grpc_service grpc_type host instance job kind le member member_id method
+	alarm alarm_type alertname alertstate benchmark benchmark_scenario branch bucket cause client_version cluster_id
+	code collector dry_run either endpoint exported_cluster exported_endpoint exported_service fault_severity field file
+	goarch goos goversion group grpc_code grpc_method grpc_service grpc_type host instance job kind le member member_id method
 	missing name op operation origin peer pod policy prefix quantile reason Remote resource result revision rpc scope
 	server_id server_version service severity slo source status storage storage_cluster_id storage_version subject
 	subresource success tags To type use verb version via`)

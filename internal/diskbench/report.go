@@ -31,6 +31,8 @@ const electionTimeout = time.Second
 
 // Report is the result of a run. Times are in seconds. Values that could not be measured are null.
 type Report struct {
+	benchmark.Identity
+
 	Schema      string    `json:"schema"`
 	Directory   string    `json:"directory"`
 	FileSystem  string    `json:"file_system,omitempty"`
@@ -124,7 +126,7 @@ func (r *Report) longestCall() float64 {
 func (r *Report) ForPush(cluster, kind string) benchmark.Report {
 	pushed := benchmark.Report{
 		Cluster: cluster, Type: kind, Throughput: r.Throughput, Latency: r.Sync, Operations: benchmark.Operations{Succeeded: r.Sync.Count},
-		Outcome: r.Outcome, Reason: r.Reason,
+		Identity: r.Identity, Outcome: r.Outcome, Reason: r.Reason, Settings: benchmark.Settings{ValueSize: r.RecordSize},
 		MaxErrors: 1, // A hung call counts as a missed SLO.
 	}
 	if r.Unfinished != nil {
@@ -147,6 +149,7 @@ func (r *Report) WriteJSON(to io.Writer) error {
 func (r *Report) WriteText(to io.Writer) error {
 	var text strings.Builder
 	fmt.Fprintf(&text, "disk of %q (%s)\n", r.Directory, cmp.Or(r.FileSystem, "unknown file system"))
+	text.WriteString(r.Lines())
 	fmt.Fprintf(&text, "  appends of %d B to preallocated segments of %d MB, each followed by a sync\n\n", r.RecordSize, r.SegmentSize/1_000_000)
 	fmt.Fprintf(&text, "  %d syncs in %s: %.0f/s\n\n", r.Sync.Count, formatSeconds(&r.Duration), r.Throughput)
 

@@ -50,9 +50,12 @@ func FromConfig(p config.Pushgateway) Gateway {
 
 // Group holds the labels that, together with the job, identify a group of metrics.
 type Group struct {
-	Cluster string
-	Type    string // if empty, the type label is omitted
+	Cluster        string
+	Type, Scenario string // the label of an empty one is omitted
 }
+
+// ScenarioLabel holds Group.Scenario. Its prefix keeps it apart from the labels that a site already uses.
+const ScenarioLabel = "benchmark_scenario"
 
 // groupingKey returns the grouping key without the job. It includes the keep_labels, so that clusters with the same
 // name at different sites do not overwrite each other's metrics.
@@ -60,6 +63,9 @@ func (g Gateway) groupingKey(group Group) map[string]string {
 	key := g.Naming.Identity(group.Cluster)
 	if group.Type != "" {
 		key["type"] = group.Type
+	}
+	if group.Scenario != "" {
+		key[ScenarioLabel] = group.Scenario
 	}
 	return key
 }

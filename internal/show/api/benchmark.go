@@ -33,6 +33,7 @@ const (
 	// These limits apply to benchmarks started through the API, in addition to the limit on the number of operations.
 	maxBenchmarkClients    = 1000 // concurrent requests
 	maxBenchmarkValueBytes = 64 << 10
+	maxBenchmarkMiB        = 70 // keys and values in flight, which transactions and ranges multiply
 )
 
 // benchmarkRequest is the body of a request to start a benchmark. Omitted settings take their defaults from
@@ -93,6 +94,9 @@ func (b *benchmarkRequest) config(c benchmark.Config, maxOps int64) (benchmark.C
 			"connections multiplied by clients must be at most %d concurrent requests", maxBenchmarkClients).withDetail("param", "clients")
 	case c.ValueSize > maxBenchmarkValueBytes:
 		return c, newProblem(http.StatusBadRequest, "invalid_parameter", "value_size must be at most %d bytes", maxBenchmarkValueBytes).withDetail("param", "value_size")
+	case c.BytesInFlight() > maxBenchmarkMiB<<20:
+		return c, newProblem(http.StatusBadRequest, "invalid_parameter",
+			"the keys and values in flight must be at most %d MiB: lower value_size or clients", maxBenchmarkMiB).withDetail("param", "value_size")
 	}
 	if err := c.Validate(); err != nil {
 		return c, newProblem(http.StatusBadRequest, "invalid_parameter", "%s", fieldNameReplacer.Replace("\n" + err.Error())[1:])
