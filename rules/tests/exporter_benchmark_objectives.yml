@@ -103,3 +103,56 @@ tests:
         exp_samples:
           - {value: 1, labels: '{cluster="prod",kind="quorum_unknown"}'}
           - {value: 1, labels: '{cluster="prod",kind="digest_failed"}'}
+
+  - name: each scenario is judged by itself
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor_benchmark_last_run_timestamp_seconds{cluster="prod",type="write",job="etcd-monitor-benchmark"}', values: '0+60x12'}
+      - {series: 'etcd_monitor_benchmark_last_success_timestamp_seconds{cluster="prod",type="write",job="etcd-monitor-benchmark"}', values: '0+60x12'}
+      - {series: 'etcd_monitor_benchmark_last_run_success{cluster="prod",type="write",job="etcd-monitor-benchmark"}', values: '1x12'}
+      - {series: 'etcd_monitor_benchmark_slo_met{cluster="prod",type="write",job="etcd-monitor-benchmark",slo="p99_latency"}', values: '1x12'}
+      - {series: 'etcd_monitor_benchmark_expected_interval_seconds{cluster="prod",type="write",job="etcd-monitor-benchmark"}', values: '3600x12'}
+      - {series: 'etcd_monitor_benchmark_last_run_timestamp_seconds{cluster="prod",type="write",job="etcd-monitor-benchmark",benchmark_scenario="small"}', values: '0+60x12'}
+      - {series: 'etcd_monitor_benchmark_last_success_timestamp_seconds{cluster="prod",type="write",job="etcd-monitor-benchmark",benchmark_scenario="small"}', values: '0+60x12'}
+      - {series: 'etcd_monitor_benchmark_last_run_success{cluster="prod",type="write",job="etcd-monitor-benchmark",benchmark_scenario="small"}', values: '1x12'}
+      - {series: 'etcd_monitor_benchmark_slo_met{cluster="prod",type="write",job="etcd-monitor-benchmark",benchmark_scenario="small",slo="p99_latency"}', values: '1x12'}
+      - {series: 'etcd_monitor_benchmark_expected_interval_seconds{cluster="prod",type="write",job="etcd-monitor-benchmark",benchmark_scenario="small"}', values: '3600x12'}
+      - {series: 'etcd_monitor_benchmark_last_run_timestamp_seconds{cluster="prod",type="write",job="etcd-monitor-benchmark",benchmark_scenario="große/last 1"}', values: '0x12'}
+      - {series: 'etcd_monitor_benchmark_slo_met{cluster="prod",type="write",job="etcd-monitor-benchmark",benchmark_scenario="große/last 1",slo="p99_latency"}', values: '0x12'}
+      - {series: 'etcd_monitor_benchmark_last_run_timestamp_seconds{cluster="prod",type="write",job="etcd-monitor-benchmark",benchmark_scenario="stopped"}', values: '0x12'}
+      - {series: 'etcd_monitor_benchmark_expected_interval_seconds{cluster="prod",type="write",job="etcd-monitor-benchmark",benchmark_scenario="stopped"}', values: '60x12'}
+      - {series: 'etcd_monitor_benchmark_last_run_timestamp_seconds{cluster="prod",type="write",job="etcd-monitor-benchmark",benchmark_scenario="broken"}', values: '0+60x12'}
+      - {series: 'etcd_monitor_benchmark_expected_interval_seconds{cluster="prod",type="write",job="etcd-monitor-benchmark",benchmark_scenario="broken"}', values: '60x12'}
+      - {series: 'etcd_monitor_benchmark_last_run_success{cluster="prod",type="write",job="etcd-monitor-benchmark",benchmark_scenario="broken"}', values: '0x12'}
+      - {series: 'push_failure_time_seconds{cluster="prod",type="write",job="etcd-monitor-benchmark",benchmark_scenario="rejected"}', values: '120x12'}
+      - {series: 'push_time_seconds{cluster="prod",type="write",job="etcd-monitor-benchmark",benchmark_scenario="rejected"}', values: '60x12'}
+    promql_expr_test:
+      - eval_time: 12m
+        expr: ALERTS{alertname="EtcdBenchmarkSLOViolated",alertstate="firing"}
+        exp_samples:
+          - {value: 1, labels: 'ALERTS{alertname="EtcdBenchmarkSLOViolated",alertstate="firing",cluster="prod",benchmark="write",benchmark_scenario="große/last 1",slo="p99_latency",severity="warning",origin="exporter",kind="benchmark_slo_violated",type="benchmark"}'}
+      - eval_time: 12m
+        expr: ALERTS{alertname="EtcdBenchmarkStale",alertstate="firing"}
+        exp_samples:
+          - {value: 1, labels: 'ALERTS{alertname="EtcdBenchmarkStale",alertstate="firing",cluster="prod",benchmark="write",benchmark_scenario="stopped",severity="warning",origin="exporter",kind="benchmark_stale",type="benchmark"}'}
+      - eval_time: 12m
+        expr: ALERTS{alertname="EtcdBenchmarkFailing",alertstate="firing"}
+        exp_samples:
+          - {value: 1, labels: 'ALERTS{alertname="EtcdBenchmarkFailing",alertstate="firing",cluster="prod",benchmark="write",benchmark_scenario="broken",severity="warning",origin="exporter",kind="benchmark_failing",type="benchmark"}'}
+      - eval_time: 12m
+        expr: ALERTS{alertname="EtcdBenchmarkPushFailing",alertstate="firing"}
+        exp_samples:
+          - {value: 1, labels: 'ALERTS{alertname="EtcdBenchmarkPushFailing",alertstate="firing",cluster="prod",benchmark="write",benchmark_scenario="rejected",severity="warning",origin="exporter",kind="benchmark_push_failing",type="benchmark"}'}
+    alert_rule_test:
+      - alertname: EtcdBenchmarkStale
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {cluster: prod, benchmark: write, benchmark_scenario: stopped, severity: warning, origin: exporter, kind: benchmark_stale, type: benchmark}
+            exp_annotations:
+              summary: A write benchmark (stopped) of etcd cluster prod has stopped running.
+              description: A job that runs the write benchmark against prod last ran 12m ago, more than twice its interval. etcd-monitor-benchmark is overdue.
+              resolved: A write benchmark (stopped) of etcd cluster prod was overdue.
+              command: kubectl get cronjobs,jobs -A | grep benchmark
+              run_on: a machine with kubectl access to the benchmark of prod
+              runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkStale.md
+              dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod

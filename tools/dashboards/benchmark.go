@@ -9,7 +9,7 @@ func benchmark() *dashboard {
 	d.addVariable("cluster", "Cluster", clusterVariableQuery("etcd_monitor_benchmark_last_run_timestamp_seconds"))
 	d.addVariable("type", "Type", `label_values(etcd_monitor_benchmark_last_run_timestamp_seconds{cluster=~"$cluster"}, type)`)
 	d.addAnnotations(annotation{
-		Name: "Runs", IconColor: "green", TagKeys: "cluster,type,job", TitleFormat: "Benchmark ended", TextFormat: "{{cluster}} {{type}} ({{job}})",
+		Name: "Runs", IconColor: "green", TagKeys: "cluster,type,benchmark_scenario,job", TitleFormat: "Benchmark ended", TextFormat: "{{cluster}} {{type}} {{benchmark_scenario}} ({{job}})",
 		Expr: pushedValue(perRun, "etcd_monitor_benchmark_last_run_timestamp_seconds") + " * 1000", UseValueForTime: true,
 	}, leaderChangeAnnotation)
 	d.row("Latest results", benchmarkCountPanels()...)
@@ -19,7 +19,7 @@ func benchmark() *dashboard {
 
 const (
 	benchmarkScope scope  = `cluster=~"$cluster",type=~"$type"`
-	perRun         string = "cluster, type, job"
+	perRun         string = "cluster, type, benchmark_scenario, job"
 )
 
 // withPushedJob returns a query for metric with the job label under which it was pushed. Without
@@ -69,7 +69,7 @@ func benchmarkCountPanels() []*panel {
 	orUnreported := "\nor\n-group(" + total + ")" // A benchmark may have no objectives or interval, so fall back to -1.
 
 	return []*panel{
-		stat("Benchmarks", "Combinations of cluster, workload type and job with a result.", instantQuery("benchmarks", total)).
+		stat("Benchmarks", "Combinations of cluster, workload type, scenario and job with a result.", instantQuery("benchmarks", total)).
 			colors("blue").size(6, 4),
 		stat("Objectives missed", "Benchmarks that missed an objective when it was last measured.",
 			instantQuery("missed", countMatching(met, "== 0")+orUnreported)).valueMappings(mapValues(-1, "not measured", grey)).
@@ -84,7 +84,7 @@ func benchmarkCountPanels() []*panel {
 		barGauge("Latency distribution (last run)", "Number of operations in the last run, by latency.", latencyBucketQueries()...).
 			unit("short").colors("blue").size(24, 9).noDataHint(noBenchmarkHint),
 		barGauge("Errors by code (last run)", "Number of errors by gRPC status code.",
-			instantQuery("{{code}}: {{cluster}} {{type}} ({{job}})", lastRunValue(perRun+", code", "etcd_monitor_benchmark_errors"))).
+			instantQuery("{{code}}: {{cluster}} {{type}} {{benchmark_scenario}} ({{job}})", lastRunValue(perRun+", code", "etcd_monitor_benchmark_errors"))).
 			unit("short").colors("green", 1, "red").size(24, 6).noDataHint("only a run with errors has this metric").inDetailsRow(),
 	}
 }
@@ -94,7 +94,7 @@ func benchmarkCountPanels() []*panel {
 func latencyBucketQueries() []target {
 	var all []target
 	for _, b := range []string{"<1ms", "1-5ms", "5-10ms", "10-50ms", "50-100ms", "100-500ms", ">500ms"} {
-		all = append(all, instantQuery(b+": {{cluster}} {{type}} ({{job}})", lastRunValue(perRun, "etcd_monitor_benchmark_latency_operations", `bucket="`+b+`"`)))
+		all = append(all, instantQuery(b+": {{cluster}} {{type}} {{benchmark_scenario}} ({{job}})", lastRunValue(perRun, "etcd_monitor_benchmark_latency_operations", `bucket="`+b+`"`)))
 	}
 	return all
 }
@@ -107,8 +107,8 @@ func runTable() *panel {
 		return column{title: title, query: lastRunValue(perRun, metric), unit: "s", width: 100}
 	}
 	failures := aggregate("sum", perRun, lastRunValue(perRun+", result", "etcd_monitor_benchmark_operations", `result=~"failure|never_sent"`))
-	return table("Last results", "One row per cluster, workload type and job. Latency is measured from the time an operation was scheduled, so it includes the time that a stalled server keeps it waiting.",
-		[]column{{title: "Cluster", label: "cluster"}, {title: "Type", label: "type", width: 100}, {title: "Job", label: "job"}},
+	return table("Last results", "One row per cluster, workload type, scenario and job. Latency is measured from the time an operation was scheduled, so it includes the time that a stalled server keeps it waiting.",
+		[]column{{title: "Cluster", label: "cluster"}, {title: "Type", label: "type", width: 100}, {title: "Scenario", label: "benchmark_scenario"}, {title: "Job", label: "job"}},
 		column{title: "Successful", query: pushedValue(perRun, "etcd_monitor_benchmark_last_run_success"), mappings: upMappings, width: 100},
 		column{title: "Objectives", query: objectivesMet(), mappings: mapValues(1, "met", "green", 0, "MISSED", "red"), width: 100},
 		column{title: "Throughput", query: lastRunValue(perRun, "etcd_monitor_benchmark_throughput_ops_per_second"), unit: "ops", width: 120},
@@ -124,7 +124,7 @@ func runTable() *panel {
 
 func runTrends() []*panel {
 	limitOf := func(name, query string) target {
-		t := rangeQuery("{{cluster}} {{type}} ({{job}}) "+name, query)
+		t := rangeQuery("{{cluster}} {{type}} {{benchmark_scenario}} ({{job}}) "+name, query)
 		t.RefID = "Objective"
 		return t
 	}
@@ -137,16 +137,16 @@ func runTrends() []*panel {
 	}
 	return []*panel{
 		line(graph("Throughput", "Operations per second of each run. Dashed line: the objective. A mixed workload has no such line, because its objectives apply to reads and writes separately.",
-			rangeQuery("{{cluster}} {{type}} ({{job}})", lastRunValue(perRun, "etcd_monitor_benchmark_throughput_ops_per_second")), objective(`slo=~"read_throughput|write_throughput"`, `type!="mixed"`))).
+			rangeQuery("{{cluster}} {{type}} {{benchmark_scenario}} ({{job}})", lastRunValue(perRun, "etcd_monitor_benchmark_throughput_ops_per_second")), objective(`slo=~"read_throughput|write_throughput"`, `type!="mixed"`))).
 			unit("ops").override("byFrameRefID", "Objective", dashed, unfilled).linkRunbooks("EtcdBenchmarkSLOViolated"),
 		line(graph("Latency p99", "Measured from the time an operation was scheduled. Dashed line: the objective.",
-			rangeQuery("{{cluster}} {{type}} ({{job}})", lastRunValue(perRun, "etcd_monitor_benchmark_latency_p99_seconds")), objective(`slo="p99_latency"`))).
+			rangeQuery("{{cluster}} {{type}} {{benchmark_scenario}} ({{job}})", lastRunValue(perRun, "etcd_monitor_benchmark_latency_p99_seconds")), objective(`slo="p99_latency"`))).
 			unit("s").logarithmic().override("byFrameRefID", "Objective", dashed, unfilled).linkRunbooks("EtcdBenchmarkSLOViolated"),
 		line(graph("Latency p50 and p95", "Measured from the time an operation was scheduled.",
-			rangeQuery("{{cluster}} {{type}} ({{job}}) p50", lastRunValue(perRun, "etcd_monitor_benchmark_latency_p50_seconds")),
-			rangeQuery("{{cluster}} {{type}} ({{job}}) p95", lastRunValue(perRun, "etcd_monitor_benchmark_latency_p95_seconds")))).unit("s").logarithmic(),
+			rangeQuery("{{cluster}} {{type}} {{benchmark_scenario}} ({{job}}) p50", lastRunValue(perRun, "etcd_monitor_benchmark_latency_p50_seconds")),
+			rangeQuery("{{cluster}} {{type}} {{benchmark_scenario}} ({{job}}) p95", lastRunValue(perRun, "etcd_monitor_benchmark_latency_p95_seconds")))).unit("s").logarithmic(),
 		line(graph("Time since last run", "Time since the last run ended. Dashed line: twice the interval between runs. Above it, the figures are out of date.",
-			rangeQuery("{{cluster}} {{type}} ({{job}})", lastRunAge()), limitOf("threshold", "2 * "+pushedValue(perRun, "etcd_monitor_benchmark_expected_interval_seconds")+" > 0"))).
+			rangeQuery("{{cluster}} {{type}} {{benchmark_scenario}} ({{job}})", lastRunAge()), limitOf("threshold", "2 * "+pushedValue(perRun, "etcd_monitor_benchmark_expected_interval_seconds")+" > 0"))).
 			unit("dtdurations").override("byFrameRefID", "Objective", dashed, unfilled).custom("lineInterpolation", "linear").
 			linkRunbooks("EtcdBenchmarkStale"),
 	}
