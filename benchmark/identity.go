@@ -9,8 +9,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/prometheus/common/model"
-
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/pushgateway"
 )
 
@@ -30,6 +29,8 @@ const (
 
 const maxLabelBytes = 200
 
+var labelName = lazyregexp.New(`^_?[a-zA-Z][a-zA-Z0-9_]*$`)
+
 // CheckLabelValue validates a scenario, or the value of a label.
 func CheckLabelValue(value string) error {
 	printable := utf8.ValidString(value) && !strings.ContainsFunc(value, unicode.IsControl)
@@ -44,7 +45,7 @@ func (g Gateway) CheckLabelName(cluster, name string) error {
 	_, identifiesCluster := g.Naming.Identity(cluster)[name]
 	ours := []string{"cluster", "type", "job", "instance", "exported_job", pushgateway.ScenarioLabel, versionLabel}
 	switch {
-	case !model.LegacyValidation.IsValidLabelName(name), strings.HasPrefix(name, "__"):
+	case !labelName.MatchString(name):
 		return fmt.Errorf("%q is not a valid label name", name)
 	case identifiesCluster, slices.Contains(ours, name), strings.HasPrefix(name, settingPrefix):
 		return fmt.Errorf("the results already use the label %s: choose another name", name)
