@@ -150,7 +150,7 @@ var BundledAlerts = []BundledAlert{
 }
 
 // AlertLabels lists the labels that the rules or routes use.
-var AlertLabels = []string{"alarm", "alertname", "alertstate", "benchmark", "cluster", "cluster_id", "code", "collector", "default_severity", "either", "endpoint", "etcd_monitor_release", "exported_endpoint", "fault_severity", "file", "grpc_code", "grpc_method", "instance", "job", "kind", "le", "member", "method", "missing", "name", "op", "origin", "peer", "pod", "policy", "reason", "resource", "server_id", "server_version", "severity", "slo", "storage", "subject", "type", "version", "via"}
+var AlertLabels = []string{"alarm", "alertname", "alertstate", "benchmark", "benchmark_scenario", "cluster", "cluster_id", "code", "collector", "default_severity", "either", "endpoint", "etcd_monitor_release", "exported_endpoint", "fault_severity", "file", "grpc_code", "grpc_method", "instance", "job", "kind", "le", "member", "method", "missing", "name", "op", "origin", "peer", "pod", "policy", "reason", "resource", "server_id", "server_version", "severity", "slo", "storage", "subject", "type", "version", "via"}
 
 // helperAlerts lists the names of the alerts of severity none.
 var helperAlerts = []string{"EtcdDefragRunning", "EtcdFaultKnown", "EtcdMonitorDown", "EtcdMonitorWatchdog", "EtcdServerDefragRunning", "EtcdServerFaultKnown"}
