@@ -4,37 +4,44 @@ import (
 	"fmt"
 	"math"
 	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
-// Comparison describes how a run differs from an earlier one.
+// Result is a stored report, with the name by which messages refer to it.
+type Result struct {
+	Report
+
+	Name string
+}
+
+// Comparison describes how a run differs from earlier ones.
 type Comparison struct {
-	// Figures lists the changes in throughput, p50 latency and p99 latency, omitting any that had too
-	// little data to evaluate. The error rate and the stalled time are appended only if they regressed.
 	Figures    []FigureChange
 	Difference []string // lists the settings that differ, which may explain the changes
 
-	// rows lists every figure for the text output, including those omitted from Figures.
-	rows []FigureChange
+	baseline []string // the names of the earlier runs that were used
 	// environment lists conditions, such as the etcd version, that differ between the runs or are
 	// unknown.
 	environment []string
 	warnings    []string
-	// aborted is true if the second run was aborted by a failure and the first run was not.
+	// aborted is true if the new run was aborted by a failure and the baseline was not.
 	aborted bool
-	// unreliable is true if either run is incomplete or had many errors.
+	// unreliable is true if a run that was used is incomplete or had many errors.
 	unreliable bool
 }
 
-// FigureChange describes how one figure, such as the throughput, changed between two runs. Values
+// FigureChange describes how one figure, such as the throughput, changed against the baseline. Values
 // that are unknown or do not apply are NaN.
 type FigureChange struct {
 	Name          string
-	Before, After float64 // overall values in the first and second run
+	Before, After float64 // overall values in the median run of the baseline and in the new run
 	Change        float64 // +0.1 is an increase of 10 %
 	Low, High     float64 // lower and upper estimate of the change, allowing for noise
 	// Worse is true if the figure regressed by more than the tolerance, even after allowing for noise.
 	Worse bool
 
+	judged    bool // false if the figure is only displayed
 	undecided bool // a regression can be neither confirmed nor ruled out
 }
 
@@ -53,32 +60,74 @@ const minSlices = 5
 // representative of a run.
 const maxComparableErrorRate = 0.01
 
-// Compare compares two runs. The allowed argument is the tolerated regression, as a fraction such
-// as 0.05. A figure counts as worse only if it exceeds that tolerance even after allowing for
-// noise.
+// Compare compares a run with each of one or more earlier runs, and combines the answers. The allowed argument is
+// the tolerated regression, as a fraction such as 0.05. A figure counts as worse only if it exceeds that tolerance
+// even after allowing for noise, within the earlier runs and between them.
+func Compare(baseline []Result, after Result, allowed float64) (Comparison, error) {
+	var c Comparison
+	for _, before := range baseline {
+		if before.Type != after.Type {
+			return c, fmt.Errorf("%s: a %s benchmark cannot be compared with a %s benchmark", before.Name, before.Type, after.Type)
+		}
+		for _, d := range settingsDiff(before.Report, after.Report) {
+			c.Difference = append(c.Difference, d+" ("+before.Name+", then "+after.Name+")")
+		}
+	}
+
+	baseline, c.warnings = usableRuns(baseline, after)
+	runNoise := map[string]float64{}
+	for _, figure := range []figureSpec{throughputFigure, medianFigure, p99Figure} {
+		var outlier string
+		if runNoise[figure.name], outlier = figure.noiseBetween(baseline); outlier != "" {
+			c.warnings = append(c.warnings, outlier+": its "+figure.name+" is an outlier, and does not count as noise")
+		}
+	}
+
+	var changes [][]FigureChange
+	for _, before := range baseline {
+		if err := checkLengths(before.Report, after.Report); err != nil {
+			return c, fmt.Errorf("%s and %s: %w", before.Name, after.Name, err)
+		}
+		changes = append(changes, comparePair(before.Report, after.Report, allowed, runNoise))
+
+		c.baseline = append(c.baseline, before.Name)
+		c.warnings = append(c.warnings, runWarnings(before)...)
+		if before.Started.After(after.Started) {
+			c.warnings = append(c.warnings, before.Name+" is newer than "+after.Name+", which as the last file is the one that is judged")
+		}
+		for _, change := range environmentChanges(before.Report, after.Report) {
+			c.environment = lists.AppendNew(c.environment, change)
+		}
+	}
+	for i := range changes[0] {
+		c.Figures = append(c.Figures, combineChanges(lists.Map(changes, func(pair []FigureChange) FigureChange { return pair[i] })))
+	}
+
+	// A run with problems is used only if it is the whole baseline.
+	first := baseline[0].Report
+	c.warnings = append(c.warnings, runWarnings(after)...)
+	c.aborted = endedByFailure(after.Report) && !endedByFailure(first)
+	c.unreliable = len(reliabilityProblems(first)) > 0 || len(reliabilityProblems(after.Report)) > 0
+	return c, nil
+}
+
+// comparePair returns the change of every figure between two runs.
 //
 // Only the first run's noise can excuse a loss, because a regression's own variance must not. At full speed, slowing
 // part of a run can even improve the overall p99, so the time slices are tested. The excusable loss is limited: on a
 // shared machine, noise could excuse a fifth of the throughput or a doubled p99. In return, many comparisons of
 // identical runs are inconclusive, and they fail if the machine is busy during only the second run or slows down that
 // much.
-func Compare(before, after Report, allowed float64) (Comparison, error) {
-	if err := checkLengths(before, after); err != nil {
-		return Comparison{}, err
-	}
-	if before.Type != after.Type {
-		return Comparison{}, fmt.Errorf("a %s benchmark cannot be compared with a %s benchmark", before.Type, after.Type)
-	}
-
+func comparePair(before, after Report, allowed float64, runNoise map[string]float64) []FigureChange {
 	stalls, stalled := compareStalls(before, after, allowed)
 	p := runPair{
 		before: timeSlices(before, before), after: timeSlices(after, before), allowed: allowed, stalled: stalled,
 		shortBaseline: before.isShort(), contention: max(before.contention(), after.contention()),
-		keptUp: after.keptUp(), wholeRuns: wholeRunsOf(before, after),
+		keptUp: after.keptUp(), wholeRuns: wholeRunsOf(before, after), runNoise: runNoise,
 	}
 
 	x, y := before.Latency, after.Latency
-	rows := []FigureChange{
+	return []FigureChange{
 		p.judge(throughputFigure, new(before.correctedThroughput()), new(after.correctedThroughput())),
 		p.judge(medianFigure, x.P50, y.P50),
 		newFigureChange("p95", x.P95, y.P95),
@@ -88,28 +137,17 @@ func Compare(before, after Report, allowed float64) (Comparison, error) {
 		compareErrors(before, after, allowed),
 		stalls,
 	}
-	displayOnly := func(f FigureChange) bool { return math.IsNaN(f.Low) && !f.Worse }
-
-	return Comparison{
-		Figures:     slices.DeleteFunc(slices.Clone(rows), displayOnly),
-		rows:        rows,
-		Difference:  settingsDiff(before, after),
-		environment: environmentChanges(before, after),
-		warnings:    slices.Concat(runWarnings("first", before), runWarnings("second", after)),
-		aborted:     endedByFailure(after) && !endedByFailure(before),
-		unreliable:  len(reliabilityProblems(before)) > 0 || len(reliabilityProblems(after)) > 0,
-	}, nil
 }
 
-// Regressed reports whether the second run is worse than the first: either a figure regressed, or
-// only the second run was aborted by a failure.
+// Regressed reports whether the new run is worse than the baseline: either a figure regressed, or
+// only the new run was aborted by a failure.
 func (c Comparison) Regressed() bool {
 	return c.aborted || slices.ContainsFunc(c.Figures, func(f FigureChange) bool { return f.Worse })
 }
 
 // Inconclusive reports whether the runs neither show a regression nor rule one out.
 func (c Comparison) Inconclusive() bool {
-	undecided := c.unreliable || slices.ContainsFunc(c.rows, func(f FigureChange) bool { return f.undecided })
+	undecided := c.unreliable || slices.ContainsFunc(c.Figures, func(f FigureChange) bool { return f.undecided })
 	return undecided && !c.Regressed()
 }
 
@@ -144,6 +182,15 @@ func compareErrors(before, after Report, allowed float64) FigureChange {
 	f := newFigureChange("errors", new(before.failureRate()), new(after.failureRate()))
 	newlyFailing := f.After > after.MaxErrors && f.After > 2*f.Before
 	f.Worse = newlyFailing || f.After > f.Before+allowed
+
+	// Without any operation, there is no error rate.
+	if before.Operations.Succeeded == 0 && f.Before == 0 {
+		f.Before = math.NaN()
+	}
+	if after.Operations.Succeeded == 0 && f.After == 0 {
+		f.After, f.Change = math.NaN(), math.NaN()
+	}
+	f.judged = !math.IsNaN(f.Before + f.After)
 	return f
 }
 

@@ -121,8 +121,8 @@ func reliabilityProblems(r Report) []string {
 }
 
 // runWarnings returns the warnings in a report, each prefixed with the run's name.
-func runWarnings(runName string, r Report) []string {
-	out := reliabilityProblems(r)
+func runWarnings(r Result) []string {
+	out := reliabilityProblems(r.Report)
 	if busy := r.Server.Client.HostBusy; valueOrZero(busy) > hostBusyThreshold {
 		out = append(out, "the host's CPU was "+percent(busy)+" busy, so other programs may have delayed the run")
 	}
@@ -143,7 +143,7 @@ func runWarnings(runName string, r Report) []string {
 	}
 
 	for i, warning := range out {
-		out[i] = runName + " run: " + warning
+		out[i] = r.Name + ": " + warning
 	}
 	return out
 }

@@ -81,6 +81,8 @@ type runPair struct {
 	contention    float64    // the higher of the two runs' CPU contention values
 	keptUp        bool       // whether the second run kept up with a fixed rate
 	wholeRuns     *wholeRuns // set only if a run is an older watch report
+
+	runNoise map[string]float64 // each figure's noise between the runs of the baseline; 0 for a single run
 }
 
 // judge decides whether a figure has regressed. The before and after arguments are its overall
@@ -106,7 +108,7 @@ func (p runPair) judge(figure figureSpec, before, after *float64) FigureChange {
 
 	// All comparisons with NaN are false, so an unknown figure is never acceptable.
 	acceptable := loss <= p.allowed && worst <= p.allowed+figure.resolution
-	f.Worse = best > p.allowed
+	f.judged, f.Worse = true, best > p.allowed
 	f.undecided = !acceptable && !f.Worse
 	return f
 }
@@ -116,7 +118,8 @@ func (p runPair) judge(figure figureSpec, before, after *float64) FigureChange {
 // the first and second run. The overall argument is the change in cost between the runs as a whole,
 // or NaN if that is unknown.
 func (p runPair) addedCost(figure figureSpec, a, b []float64, overall float64) (low, high float64) {
-	allowance := p.noiseAllowance(figure, a)
+	runNoise := p.runNoise[figure.name]
+	allowance := max(p.noiseAllowance(figure, a), runNoise)
 
 	// Cap the outliers. A long run contains several pauses.
 	outliers := pauseSlices + min(len(a), len(b))/10
@@ -146,7 +149,7 @@ func (p runPair) addedCost(figure figureSpec, a, b []float64, overall float64) (
 		costIncrease = max(costIncrease, overall)
 	}
 
-	return costIncrease - allowance, max(costIncrease, overall) + p.uncertainty(figure, a, b)
+	return costIncrease - allowance, max(costIncrease, overall) + max(p.uncertainty(figure, a, b), runNoise)
 }
 
 // uncertainty returns how much worse than measured the second run may be, given the costs of both runs' slices.
@@ -166,7 +169,7 @@ func (p runPair) uncertainty(figure figureSpec, a, b []float64) float64 {
 func (p runPair) noiseAllowance(figure figureSpec, costs []float64) float64 {
 	allowance := noise(winsorize(costs, pauseSlices+len(costs)/10))
 	if figure.spiky {
-		allowance = max(allowance, spread(winsorize(costs, pauseSlices)))
+		allowance = max(allowance, 2*standardDeviation(winsorize(costs, pauseSlices)))
 	}
 
 	// A short run underestimates the noise, so add the assumed run-to-run variation (figure.drift).
@@ -255,13 +258,13 @@ func noise(costs []float64) float64 {
 	return tQuantile * math.Sqrt(2*variance/minSlices)
 }
 
-// spread returns twice the standard deviation of the costs.
-func spread(costs []float64) float64 {
+// standardDeviation returns 0 for fewer than two costs.
+func standardDeviation(costs []float64) float64 {
 	centre, squares := mean(costs), 0.0
 	for _, cost := range costs {
 		squares += (cost - centre) * (cost - centre)
 	}
-	return 2 * math.Sqrt(squares/float64(len(costs)-1))
+	return math.Sqrt(squares / float64(max(1, len(costs)-1)))
 }
 
 func mean(x []float64) float64 {

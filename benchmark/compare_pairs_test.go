@@ -2,7 +2,6 @@ package benchmark
 
 import (
 	"encoding/json"
-	"fmt"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -21,6 +20,7 @@ type simulatedRun struct {
 	rate    float64 // 0 is full speed, with one client
 	loss    float64 // fraction of the speed that is lost throughout
 	stalls  int     // together they take a tenth of the run
+	drift   float64 // variation between runs, in addition to the usual
 }
 
 type simulatedPause struct{ from, seconds float64 }
@@ -41,7 +41,7 @@ func (s simulatedRun) pauses(rng *rand.Rand) []simulatedPause {
 func (s simulatedRun) latencies(rng *rand.Rand) [][]float64 {
 	tenths := make([][]float64, int(10*s.seconds))
 	typical := make([]float64, len(tenths))
-	drift := 0.02 * rng.NormFloat64()
+	drift := math.Hypot(0.02, s.drift) * rng.NormFloat64()
 	wander := rng.NormFloat64()
 	for i := range typical {
 		const memory = 0.93 // a correlation of 0.5 after a second
@@ -107,6 +107,8 @@ func (s simulatedRun) report(rng *rand.Rand) Report {
 func TestCompareAccuracyOnSimulatedRuns(t *testing.T) {
 	suite.Rules(t)
 
+	t.Run("five runs", testAccuracyWithFiveRuns)
+
 	const pairs = 200
 	for name, run := range map[string]simulatedRun{
 		"20 s at a fixed rate": {seconds: 20, rate: 150},
@@ -167,31 +169,38 @@ func TestCompareAccuracyOnSimulatedRuns(t *testing.T) {
 	}
 }
 
-// mustCompare returns a comparison and its text, after checking what holds for all of them.
+func compareTwo(before, after Report, allowed float64) (Comparison, error) {
+	return Compare([]Result{{Report: before, Name: "first run"}}, Result{Report: after, Name: "second run"}, allowed)
+}
+
 func mustCompare(t *testing.T, before, after Report) (Comparison, string) {
 	t.Helper()
-	c, err := Compare(before, after, 0.05)
+	c, err := compareTwo(before, after, 0.05)
 	etcdtest.OK(t, err)
+	return c, checkedText(t, c)
+}
+
+// checkedText returns the text of a comparison, after checking what holds for all of them.
+func checkedText(t *testing.T, c Comparison) string {
+	t.Helper()
 	var out strings.Builder
 	etcdtest.OK(t, c.WriteText(&out))
 	text := out.String()
 
-	if slices.ContainsFunc(c.rows, func(f FigureChange) bool { return f.Low < -1 || f.Change < -1 }) {
+	if slices.ContainsFunc(c.Figures, func(f FigureChange) bool { return f.Low < -1 || f.Change < -1 }) {
 		t.Errorf("a change is below -100 %%:\n%s", text)
 	}
 	if strings.Contains(text, "NaN") || strings.Contains(text, "Inf") {
 		t.Errorf("a value is not a number:\n%s", text)
 	}
 
-	encoded, err := json.Marshal(c)
-	etcdtest.OK(t, err)
-	var decoded Comparison
-	etcdtest.OK(t, json.Unmarshal(encoded, &decoded))
-	for i, f := range c.Figures {
-		f.undecided = false
-		if fmt.Sprint(f) != fmt.Sprint(decoded.Figures[i]) {
-			t.Errorf("%v is decoded as %v", f, decoded.Figures[i])
-		}
+	out.Reset()
+	etcdtest.OK(t, c.WriteJSON(&out))
+	var decoded ComparisonJSON
+	etcdtest.OK(t, json.Unmarshal([]byte(out.String()), &decoded))
+	words := map[string]string{"worse": "result: WORSE", "not_worse": "result: not worse", "inconclusive": "too noisy to tell"}
+	if want, known := words[decoded.Verdict]; !known || !strings.Contains(text, want) {
+		t.Errorf("the JSON has the verdict %q:\n%s", decoded.Verdict, text)
 	}
-	return c, text
+	return text
 }

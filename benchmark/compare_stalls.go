@@ -46,7 +46,7 @@ func compareStalls(before, after Report, allowed float64) (f FigureChange, signi
 	allowance := min(2*math.Sqrt2*deviation, maxAllowance)
 	significant = stalledTooLong && b-a > allowance
 	exceedsTolerance := b-a > allowed
-	f.Worse = exceedsTolerance && significant
+	f.judged, f.Worse = true, exceedsTolerance && significant
 	f.undecided = exceedsTolerance && !significant
 	return f, significant
 }

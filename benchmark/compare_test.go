@@ -2,7 +2,6 @@ package benchmark
 
 import (
 	"bytes"
-	"encoding/json"
 	"math/rand/v2"
 	"os"
 	"strings"
@@ -36,7 +35,7 @@ func TestCompareDetectsRegressions(t *testing.T) {
 		{"slower, but within the limit", run(970, 0.01, 0.005), false},
 		{"slower and unsteady", run(800, 0.01, 0.3), true},
 	} {
-		got, err := Compare(before, c.after, 0.05)
+		got, err := compareTwo(before, c.after, 0.05)
 		if err != nil || got.Regressed() != c.regressed {
 			t.Errorf("%s: %v, %+v", c.name, err, got.Figures)
 		}
@@ -46,17 +45,17 @@ func TestCompareDetectsRegressions(t *testing.T) {
 	}
 	failing := run(1000, 0.01, 0.02)
 	failing.Operations.Failed = 500
-	if got, err := Compare(before, failing, 0.05); err != nil || !got.Regressed() {
+	if got, err := compareTwo(before, failing, 0.05); err != nil || !got.Regressed() {
 		t.Errorf("with a third failing: %v, %+v", err, got)
 	}
 	other := run(1000, 0.01, 0.02)
 	other.Settings.Connections = 3
-	if got, err := Compare(before, other, 0.05); err != nil || len(got.Difference) != 1 || !strings.Contains(got.Difference[0], "connections") {
+	if got, err := compareTwo(before, other, 0.05); err != nil || len(got.Difference) != 1 || !strings.Contains(got.Difference[0], "connections") {
 		t.Errorf("%v, %v", err, got.Difference)
 	}
 	short := run(1000, 0.01, 0.02)
 	short.Series = short.Series[:4]
-	if _, err := Compare(before, short, 0.05); err == nil {
+	if _, err := compareTwo(before, short, 0.05); err == nil {
 		t.Error("a run of four seconds was compared")
 	}
 }
@@ -169,28 +168,12 @@ func TestCompareDetectsSteadyThroughputLoss(t *testing.T) {
 			after.Series[i].Ops = int64(after.Throughput)
 		}
 
-		c, err := Compare(before, after, test.allowed)
+		c, err := compareTwo(before, after, test.allowed)
 		etcdtest.OK(t, err)
 		if c.Regressed() != test.worse {
 			t.Errorf("%s: want worse to be %v: %+v", name, test.worse, c.Figures)
 		}
 	}
-}
-
-// Programs index the figures and encode them as JSON, which has no NaN.
-func TestComparisonFiguresKeepOrderAndAvoidNaN(t *testing.T) {
-	c, _ := mustCompare(t, steadyReport(), steadyReport())
-
-	var names []string
-	for _, f := range c.Figures {
-		names = append(names, f.Name)
-	}
-	if got := strings.Join(names, " "); got != "throughput p50 p99" {
-		t.Errorf("the figures are %s", got)
-	}
-
-	_, err := json.Marshal(c)
-	etcdtest.OK(t, err)
 }
 
 func TestCompareAcceptsReportsOfPastReleases(t *testing.T) {

@@ -21,20 +21,15 @@ func (c Comparison) WriteText(w io.Writer) error {
 		t.line("warning: %s", strings.ReplaceAll(warning, "\n", "\n  "))
 	}
 
-	// c.rows is nil if the Comparison was built by hand or decoded from JSON, so fall back to c.Figures.
-	figures := c.rows
-	if figures == nil {
-		figures = c.Figures
-	}
-
 	var rows [][]string
-	for _, f := range figures {
+	for _, f := range c.Figures {
 		before, after := f.format(f.Before), f.format(f.After)
 		if f.Worse && before == after {
 			before, after = formatDistinct(f.Name, f.Before, f.After)
 		}
 		rows = append(rows, []string{f.Name, before, after, formatChange(f.Change), f.interval(), f.verdict()})
 	}
+	t.line("baseline: %s", strings.Join(c.baseline, ", "))
 	t.table("figure\tbefore\tafter\tchange\trange with noise\t", rows)
 
 	t.line("")
@@ -45,13 +40,13 @@ func (c Comparison) WriteText(w io.Writer) error {
 func (c Comparison) result() string {
 	switch {
 	case c.aborted:
-		return "WORSE: the second run was aborted"
+		return "WORSE: the new run was aborted"
 	case c.Regressed():
 		return "WORSE"
 	case c.unreliable:
 		return "too noisy to tell: a run is incomplete or had many errors; repeat it"
 	case c.Inconclusive():
-		return c.describeUndecided() + ": repeat both runs with a longer --duration, on an idle host"
+		return c.describeUndecided() + ": repeat the runs with a longer --duration, on an idle host"
 	}
 	return "not worse"
 }
@@ -59,7 +54,7 @@ func (c Comparison) result() string {
 // describeUndecided keeps an undecided figure from casting doubt on those that clearly improved.
 func (c Comparison) describeUndecided() string {
 	var improved, undecided []string
-	for _, f := range c.rows {
+	for _, f := range c.Figures {
 		switch {
 		case f.undecided:
 			undecided = append(undecided, f.Name)

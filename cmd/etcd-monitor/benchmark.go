@@ -89,7 +89,7 @@ func addBenchmark(app *kingpin.Application) []command {
 	commands = append(commands, command{name: sub.FullCommand(), run: func(ctx context.Context, stdout, stderr io.Writer) error {
 		return f.run(ctx, "", stdout, stderr)
 	}})
-	return append(commands, addDisk(cmd, f), addCompare(cmd, &f.settings.Input))
+	return append(commands, addDisk(cmd, f), addCompare(cmd, f))
 }
 
 // config combines the flags with the configuration.

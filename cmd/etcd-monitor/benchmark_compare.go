@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -15,43 +16,47 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 )
 
-func addCompare(benchmarkCmd *kingpin.CmdClause, in *cli.Input) command {
-	cmd := benchmarkCmd.Command("compare", "Compare two results that were measured with the same settings. The exit code is 3 if the second is worse.")
+func addCompare(benchmarkCmd *kingpin.CmdClause, f *benchmarkFlags) command {
+	cmd := benchmarkCmd.Command("compare", "Compare a result with earlier ones that were measured with the same settings. "+
+		"The exit code is 3 if it is worse.")
 
-	var beforeFile, afterFile string
+	var files []string
 	var maxRegression float64
 	var allowDifferences bool
-	cmd.Arg("BEFORE", "Result file written by --output.").Required().StringVar(&beforeFile)
-	cmd.Arg("AFTER", "Result file to compare with the first one.").Required().StringVar(&afterFile)
+	cmd.Arg("FILES", "Files written by --output: one or more earlier results, and then the new one.").Required().StringsVar(&files)
 	cli.SetFlag(cmd, &maxRegression, "allowed", "0.05", "Maximum allowed regression in each value, as a fraction.", cli.Number).NoEnvar()
 	cmd.Flag("allow-differences", "Compare the results even if they were measured with different settings.").NoEnvar().BoolVar(&allowDifferences)
 
 	return command{name: cmd.FullCommand(), run: func(ctx context.Context, stdout, stderr io.Writer) error {
-		in.Warn(stderr, cli.NoEffectRule{When: true, Flags: "* !allowed !allow-differences", Why: "compare only reads two files and prints text"})
-
-		a, err := textfile.Await(ctx, func() (benchmark.Report, error) { return readReport(beforeFile) })
-		if err != nil {
-			return err
+		if len(files) < 2 {
+			return cli.UsageError(errors.New("compare needs at least two files: BEFORE... AFTER"))
 		}
-		b, err := textfile.Await(ctx, func() (benchmark.Report, error) { return readReport(afterFile) })
-		if err != nil {
-			return err
-		}
+		f.settings.Warn(stderr, cli.NoEffectRule{When: true, Flags: "* !allowed !allow-differences !format", Why: "compare only reads files and prints"})
 
-		c, err := benchmark.Compare(a, b, maxRegression)
+		var results []benchmark.Result
+		for _, name := range files {
+			report, err := textfile.Await(ctx, func() (benchmark.Report, error) { return readReport(name) })
+			if err != nil {
+				return err
+			}
+			results = append(results, benchmark.Result{Report: report, Name: name})
+		}
+		baseline, after := results[:len(results)-1], results[len(results)-1]
+
+		c, err := benchmark.Compare(baseline, after, maxRegression)
 		if err != nil {
 			return err
 		}
 		if len(c.Difference) > 0 && !allowDifferences {
-			return fmt.Errorf("%s and %s were measured with different settings (use --allow-differences to compare them anyway):\n  %s",
-				beforeFile, afterFile, strings.Join(c.Difference, "\n  "))
+			return fmt.Errorf("%s and its baseline were measured with different settings (use --allow-differences to compare them anyway):\n  %s",
+				after.Name, strings.Join(c.Difference, "\n  "))
 		}
 
-		if err := c.WriteText(stdout); err != nil {
+		if err := f.print(c, stdout); err != nil {
 			return err
 		}
 		if c.Regressed() {
-			return cli.ExitError(exitSLOMissed, fmt.Errorf("%s is worse than %s", afterFile, beforeFile))
+			return cli.ExitError(exitSLOMissed, fmt.Errorf("%s is worse than its baseline", after.Name))
 		}
 		return nil
 	}}

@@ -60,7 +60,7 @@ func namesOfCommands() []string {
 func namesInOutput() []string {
 	var names []string
 	for command, output := range map[string]any{
-		"benchmark": benchmark.Report{}, "benchmark compare": benchmark.Comparison{}, "benchmark disk": diskbench.Report{},
+		"benchmark": benchmark.Report{}, "benchmark compare": benchmark.ComparisonJSON{}, "benchmark disk": diskbench.Report{},
 		"check prometheus": promcheck.Report{}, "diagnose": diagnose.Report{}, "explain": logs.Report{},
 	} {
 		names = append(names, namesOfFields("output "+command, reflect.TypeOf(output), nil)...)

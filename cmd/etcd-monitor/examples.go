@@ -22,7 +22,7 @@ var examples = map[string]string{
 	"benchmark watch":    "etcd-monitor benchmark watch --endpoints=localhost:2379 --watchers=50",
 	"benchmark run":      "etcd-monitor benchmark run --config.file=monitor.yml --output=result.json",
 	"benchmark disk":     "etcd-monitor benchmark disk /var/lib/etcd --duration=1m",
-	"benchmark compare":  "etcd-monitor benchmark compare before.json after.json --allowed=0.1",
+	"benchmark compare":  "etcd-monitor benchmark compare baseline-1.json baseline-2.json new.json --allowed=0.1",
 
 	"render":                "etcd-monitor render rules",
 	"render all":            "etcd-monitor render all --config.file=monitor.yml --out=/etc/etcd-monitor-site",

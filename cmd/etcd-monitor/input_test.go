@@ -65,7 +65,7 @@ var readDirectly = map[string]string{
 	"serve": "run-benchmark", "check config": "print", "token": "group file",
 	"diagnose": "cluster format hash duration log web.listen-address " + judged, "top": judged,
 	"explain": "format platform", "export": "format", "remedies test": "cluster from to", "remedies reset": "cluster",
-	"render dashboards": "out", "render alertmanager": "out secrets-dir", "benchmark compare": "allowed allow-differences",
+	"render dashboards": "out", "render alertmanager": "out secrets-dir", "benchmark compare": "allowed allow-differences format",
 	"benchmark disk": "force",
 	// The limits go to the native rules as a whole, and a test of those tries each.
 	"render all": "out secrets-dir quota native-limit.*",
