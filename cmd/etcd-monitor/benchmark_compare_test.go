@@ -32,7 +32,7 @@ func TestBenchmarkCompareChecksEveryFileInBothFormats(t *testing.T) {
 	}{
 		{[]string{one, two, failing}, exitSLOMissed, "errors.json is worse"},
 		{[]string{one, failing, failing}, exitSLOMissed, "it is the new result itself"},
-		{[]string{one, failing, one}, cli.ExitOK, "errors.json is no valid baseline"},
+		{[]string{one, failing, two}, cli.ExitOK, "errors.json is no valid baseline"},
 		{[]string{one, unpaced, two}, cli.ExitFailed, "(" + unpaced + ", then " + two + ")"},
 		{[]string{one, disk, two}, cli.ExitFailed, "disk.json: unsupported report"},
 		{[]string{one, "absent.json", two}, cli.ExitFailed, "absent.json"},
