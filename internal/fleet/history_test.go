@@ -22,9 +22,9 @@ type partialArchive struct {
 }
 
 func (p partialArchive) Past(_ context.Context, s store.Span) (store.Past, error) {
-	row := store.Row{At: s.To.Add(-time.Minute)}
-	row.Sums[store.Up] = store.SumOf(1)
-	return store.Past{Rows: []store.Row{row}, Partial: p.partial}, nil
+	row := store.PackedRow{At: s.To.Add(-time.Minute)}
+	row.Set(store.Up, store.SumOf(1))
+	return store.Past{Rows: []store.PackedRow{row}, Partial: p.partial}, nil
 }
 
 // Partial history must not be cached in memory, because that would hide its gaps.

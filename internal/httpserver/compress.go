@@ -2,6 +2,7 @@ package httpserver
 
 import (
 	"bytes"
+	"compress/gzip"
 	"errors"
 	"io"
 	"net/http"
@@ -39,6 +40,27 @@ func Send(w http.ResponseWriter, r *http.Request, content []byte) error {
 		body.Send(w)
 	}
 	return err
+}
+
+// SendGzipped is like Send, for content that is kept compressed. size is its original length. If the client does not
+// accept compression, the content is expanded as the client reads it.
+func SendGzipped(w http.ResponseWriter, r *http.Request, content []byte, size int) error {
+	if coding, _ := compress.Coding(r); coding != "" {
+		(&Body{contentEncoding: coding, bytes: content}).Send(w)
+		return nil
+	}
+
+	plain, err := gzip.NewReader(bytes.NewReader(content))
+	if err != nil {
+		return err
+	}
+	release := hold(w, content)
+	defer release()
+
+	w.Header().Add("Vary", "Accept-Encoding")
+	w.Header().Set("Content-Length", strconv.Itoa(size))
+	_, _ = io.Copy(w, plain) // fails only if the client is gone
+	return nil
 }
 
 // Send writes b to w and ignores write errors. Set any other headers before calling it.

@@ -2,6 +2,8 @@ package httpserver
 
 import (
 	"bufio"
+	"bytes"
+	"compress/gzip"
 	"errors"
 	"fmt"
 	"io"
@@ -271,6 +273,25 @@ func TestResponseMemoryIsLimitedForStalledClients(t *testing.T) {
 	if s.log.count("level=WARN")+s.log.count("level=ERROR") > 0 {
 		t.Errorf("lines above level debug:\n%s", s.log.buf.String())
 	}
+}
+
+// A response that is expanded while it is sent counts with its compressed content.
+func TestGzippedContentCountsWhileItIsExpanded(t *testing.T) {
+	var content bytes.Buffer
+	z, _ := gzip.NewWriterLevel(&content, gzip.NoCompression)
+	const size = 9 << 20 // more than the kernel buffers for a client, and than half of the limit
+	_, _ = z.Write(make([]byte, size))
+	_ = z.Close()
+	s := serve(t, Options{WriteTimeout: time.Hour}, func(w http.ResponseWriter, r *http.Request) {
+		_ = SendGzipped(&Recorder{ResponseWriter: w}, r, bytes.Clone(content.Bytes()), size)
+	})
+
+	for range 4 {
+		if _, err := dial(t, s, "/").Read(make([]byte, 1)); err != nil { // Its response has begun.
+			t.Fatal(err)
+		}
+	}
+	eventually(t, "the oldest are cut off", func() bool { return s.inFlight.count() == 1 })
 }
 
 // The connection limit leaves half of the file descriptors for etcd members and storage.

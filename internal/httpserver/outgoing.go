@@ -104,6 +104,18 @@ func (s *limitedWriter) Write(b []byte) (int, error) {
 	return s.ResponseWriter.Write(b)
 }
 
+// hold counts b towards the limit until release is called, for a response that is made from b in small writes.
+func hold(w http.ResponseWriter, b []byte) (release func()) {
+	switch s := w.(type) {
+	case *limitedWriter:
+		s.limiter.begin(s, b)
+		return func() { s.limiter.end(s, b) }
+	case interface{ Unwrap() http.ResponseWriter }:
+		return hold(s.Unwrap(), b)
+	}
+	return func() {}
+}
+
 // abort makes the current write fail.
 func (s *limitedWriter) abort() {
 	_ = http.NewResponseController(s.ResponseWriter).SetWriteDeadline(time.Unix(1, 0))

@@ -31,7 +31,7 @@ func Coding(r *http.Request) (name string, compress func(io.Writer) io.WriteClos
 		weight, weighed := strings.CutPrefix(strings.ReplaceAll(strings.ToLower(q), " ", ""), "q=")
 		refused := weighed && strings.Trim(weight, "0.") == ""
 		if strings.EqualFold(coding, "gzip") && !refused {
-			return "gzip", newCompressor
+			return "gzip", NewWriter
 		}
 	}
 	return "", nil
@@ -40,7 +40,8 @@ func Coding(r *http.Request) (name string, compress func(io.Writer) io.WriteClos
 // compressor is a gzip.Writer that returns to the pool when it is closed.
 type compressor struct{ *gzip.Writer }
 
-func newCompressor(w io.Writer) io.WriteCloser {
+// NewWriter returns a writer that compresses with gzip. It must be closed.
+func NewWriter(w io.Writer) io.WriteCloser {
 	z := spareWriter.Swap(nil)
 	if z == nil {
 		z = compressors.Get().(*gzip.Writer)

@@ -18,6 +18,10 @@ const (
 // ReadWithoutGaps reads an archive and fills its gaps from the points in memory, so that a failed scrape or a dropped
 // write hides no outage. The points must be sorted. Those that are [Past.Newer] are left to the caller.
 func ReadWithoutGaps(ctx context.Context, a Archive, s Span, points []Point) (Past, error) {
+	if !s.Only.HasMembers() && len(points) > 0 {
+		s.MembersFrom = points[0].At
+	}
+	s.Only = withGapEvidence(s.Only, points)
 	past, err := a.Past(ctx, s)
 	if err != nil {
 		return Past{}, err
@@ -45,7 +49,7 @@ func ReadWithoutGaps(ctx context.Context, a Archive, s Span, points []Point) (Pa
 
 	first, end := points[0].At, points[len(points)-1].At.Add(time.Second)
 	step := time.Minute + (end.Sub(first) / maxCoverageSteps).Truncate(time.Minute)
-	coverage, err := a.Past(ctx, Span{Cluster: s.Cluster, From: first, To: end, Step: step})
+	coverage, err := a.Past(ctx, Span{Cluster: s.Cluster, From: first, To: end, Step: step, Only: withGapEvidence(Select(Up, false), points)})
 	if err != nil {
 		return Past{}, err
 	}
@@ -57,6 +61,22 @@ func ReadWithoutGaps(ctx context.Context, a Archive, s Span, points []Point) (Pa
 		past.Include(coverage.lacking(points, 0))
 	}
 	return past, nil
+}
+
+// withGapEvidence adds the metrics that show whether an archive lacks one of the points: that which every point has,
+// and those with an outage.
+func withGapEvidence(only Selection, points []Point) Selection {
+	if only == 0 {
+		return only
+	}
+
+	only |= Select(Up, false)
+	for i := range points {
+		for _, o := range points[i].outages() {
+			only |= Select(o.metric, o.member != 0)
+		}
+	}
+	return only
 }
 
 // replaceIncompleteSteps takes each step in which coverage lacks a point from memory, because a point cannot be
@@ -87,7 +107,7 @@ func (p *Past) replaceIncompleteSteps(points []Point, coverage *Past, a Aggregat
 	for i := range p.Rows {
 		for f := range Metrics {
 			if !kept[stepOf(p.Rows[i].At)] && Metrics[f].Worst != a { // The worst value counts, whoever saw it.
-				p.Rows[i].Sums[f] = Sum{}
+				p.Rows[i].Set(Metric(f), Sum{})
 			}
 		}
 	}
@@ -110,7 +130,7 @@ func (p *Past) lacking(points []Point, slack time.Duration) []Point {
 
 		hasRow := anyBetween(starts, from, to)
 		hidden := func(o outage) bool { return !anyBetween(outages[o], from, to) }
-		if !hasRow && i > 0 || hasRow && slices.ContainsFunc(outagesOf(point.Rows()...), hidden) {
+		if !hasRow && i > 0 || hasRow && slices.ContainsFunc(point.outages(), hidden) {
 			lacking = append(lacking, point)
 		}
 	}
@@ -123,25 +143,35 @@ type outage struct {
 	metric Metric
 }
 
-func outagesOf(rows ...Row) []outage {
+func (p *Point) outages() []outage {
 	var outages []outage
-	for i := range rows {
-		for f, sum := range rows[i].Sums {
-			if Metrics[f].Worst == Min && sum.Total < sum.N {
-				outages = append(outages, outage{rows[i].Member, Metric(f)})
+	collect := func(member cluster.ID, values *Values) {
+		for f, v := range values {
+			if Metrics[f].Worst == Min && v.OK && v.V == 0 {
+				outages = append(outages, outage{member, Metric(f)})
 			}
 		}
+	}
+
+	collect(0, &p.Values)
+	for i := range p.Members {
+		collect(p.Members[i].ID, &p.Members[i].Values)
 	}
 	return outages
 }
 
 // starts returns the times of all rows, and of those that show each outage, sorted.
 func (p *Past) starts() (all []time.Time, outages map[outage][]time.Time) {
-	outages = map[outage][]time.Time{}
-	for _, r := range p.Rows {
-		all = append(all, r.At)
-		for _, o := range outagesOf(r) {
-			outages[o] = append(outages[o], r.At)
+	all, outages = make([]time.Time, len(p.Rows)), map[outage][]time.Time{}
+	for i, r := range p.Rows {
+		all[i] = r.At
+		for f := range NumMetrics {
+			if Metrics[f].Worst != Min {
+				continue
+			}
+			if o, sum := (outage{r.Member, f}), r.Sum(f); sum.Total < sum.N {
+				outages[o] = append(outages[o], r.At)
+			}
 		}
 	}
 	slices.SortFunc(all, time.Time.Compare)

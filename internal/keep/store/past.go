@@ -3,6 +3,7 @@ package store
 import (
 	"cmp"
 	"context"
+	"iter"
 	"slices"
 	"time"
 
@@ -17,28 +18,27 @@ type Row struct {
 }
 
 // Rows converts a point to rows, starting with the row for the cluster.
-func (p *Point) Rows() []Row {
-	rows := make([]Row, 0, len(p.Members)+1)
-	for _, m := range p.All() {
-		r := Row{At: p.At, Member: m.ID}
-		for f, v := range m.Values {
-			if n, known := v.Get(); known {
-				r.Sums[f] = SumOf(uint64(n))
+func (p *Point) Rows() iter.Seq[Row] {
+	return func(yield func(Row) bool) {
+		for _, m := range p.All() {
+			r := Row{At: p.At, Member: m.ID}
+			for f, v := range m.Values {
+				if n, known := v.Get(); known {
+					r.Sums[f] = SumOf(uint64(n))
+				}
+			}
+			if !yield(r) {
+				return
 			}
 		}
-		rows = append(rows, r)
 	}
-	return rows
 }
 
 // PointsOf converts rows to points for charts. Each point shows the worst value
 // of its period, so that an outage of a minute is visible in the chart of a year.
-func PointsOf(rows []Row) []Point {
-	sorted := make([]*Row, len(rows)) // sort pointers, as rows are expensive to copy
-	for i := range rows {
-		sorted[i] = &rows[i]
-	}
-	slices.SortFunc(sorted, func(a, b *Row) int { return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Member, b.Member)) })
+func PointsOf(rows []PackedRow) []Point {
+	sorted := slices.Clone(rows)
+	slices.SortFunc(sorted, func(a, b PackedRow) int { return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Member, b.Member)) })
 
 	var points []Point
 	for _, r := range sorted {
@@ -48,7 +48,7 @@ func PointsOf(rows []Row) []Point {
 		p := &points[len(points)-1]
 		var values Values
 		for f := range values {
-			worst, known := Worst.Of(Metric(f), &r.Sums[f])
+			worst, known := Worst.Of(Metric(f), new(r.Sum(Metric(f))))
 			values[f] = metricValue{V: int64(worst), OK: known}
 		}
 		if r.Member == 0 {
@@ -71,6 +71,9 @@ type Span struct {
 	// Aggregate is the function that the caller will apply to each Sum in the result. An archive that cannot
 	// build a full Sum applies the function itself and returns the result of [SumOfAggregate].
 	Aggregate Aggregate
+	Only      Selection // the metrics that the caller needs
+	// MembersFrom allows an archive to leave out the members' rows of earlier steps.
+	MembersFrom time.Time
 }
 
 // StepStart returns the start of the step that contains t. Steps count from 1970, because Thanos and VictoriaMetrics
@@ -130,7 +133,8 @@ func (a Aggregate) Of(f Metric, s *Sum) (float64, bool) {
 type Past struct {
 	Source string        // sqlite, postgresql, timescaledb or prometheus
 	Step   time.Duration // period of each row; 0 for the original points
-	Rows   []Row         // as read, the rows of a member are sorted by time
+	Rows   []PackedRow   // as read, the rows of a member are sorted by time
+	Only   Selection     // the metrics that added rows keep
 	Labels map[cluster.ID]string
 	// Offset moves the steps away from those of [StepStart], for stored rollups that do not fit into these.
 	Offset time.Duration
@@ -140,6 +144,8 @@ type Past struct {
 	Until time.Time
 	// Partial is set if rows may be missing, because a part of the storage did not respond or has a gap.
 	Partial bool
+
+	newest map[cluster.ID]int // the index of the row that Add last appended for each member
 }
 
 // Newer returns the points that are too recent to be in the archive's result.
@@ -204,48 +210,50 @@ func (r *Row) Append(later *Row) {
 // origin returns a time at which a step begins.
 func (p *Past) origin() time.Time { return time.Unix(0, 0).Add(p.Offset) }
 
-// Add appends a row, or merges it into the last one if both belong to the same member and step. Merging
+// Add appends a row, or merges it into the member's last one if both belong to the same step. Merging
 // as rows are read keeps a long history from using more memory than the result.
-func (p *Past) Add(r Row) {
-	r.At = stepStartFrom(p.origin(), r.At, p.Step)
-	if n := len(p.Rows); p.Step > 0 && n > 0 && p.Rows[n-1].Member == r.Member && p.Rows[n-1].At.Equal(r.At) {
-		p.Rows[n-1].Append(&r)
-		return
+func (p *Past) Add(r *Row) {
+	if p.newest == nil {
+		p.newest = map[cluster.ID]int{}
 	}
-	p.Rows = append(p.Rows, r)
+
+	at := stepStartFrom(p.origin(), r.At, p.Step)
+	i, found := p.newest[r.Member]
+	if !found || p.Step <= 0 || !p.Rows[i].At.Equal(at) {
+		i = len(p.Rows)
+		p.newest[r.Member] = i
+		p.Rows = append(p.Rows, PackedRow{At: at, Member: r.Member})
+	}
+	p.Rows[i].add(r, p.Only)
 }
 
 // Include adds points, and leaves one row for each member and step. Within a step, the points count as the latest.
 func (p *Past) Include(points []Point) {
-	for i := range points {
-		for _, r := range points[i].Rows() {
-			p.Add(r)
-		}
+	if len(points) == 0 {
+		return
 	}
-	p.Rows = Merge(p.Rows, p.origin(), p.Step)
-}
 
-// Merge combines the rows of each member that fall into the same step. Steps are aligned to from.
-// If step is 0, rows is returned unchanged. Within a step, they must be sorted by time.
-func Merge(rows []Row, from time.Time, step time.Duration) []Row {
-	if step <= 0 {
-		return rows
-	}
-	var out []Row
 	type memberStep struct {
 		member cluster.ID
 		at     int64
 	}
-	index := map[memberStep]int{} // in out
-	for _, r := range rows {
-		r.At = stepStartFrom(from, r.At, step)
-		key := memberStep{member: r.Member, at: r.At.UnixNano()}
-		if i, ok := index[key]; ok {
-			out[i].Append(&r)
-			continue
+	index := map[memberStep]int{} // of the rows into which a point can fall
+	oldest := slices.MinFunc(points, func(a, b Point) int { return a.At.Compare(b.At) }).At
+	for i, r := range p.Rows {
+		if r.At.Add(p.Step).After(oldest) {
+			index[memberStep{member: r.Member, at: r.At.UnixNano()}] = i
 		}
-		index[key] = len(out)
-		out = append(out, r)
 	}
-	return out
+
+	for _, point := range points {
+		at := stepStartFrom(p.origin(), point.At, p.Step)
+		for r := range point.Rows() {
+			key := memberStep{member: r.Member, at: at.UnixNano()}
+			if _, found := index[key]; !found || p.Step <= 0 {
+				index[key] = len(p.Rows)
+				p.Rows = append(p.Rows, PackedRow{At: at, Member: r.Member})
+			}
+			p.Rows[index[key]].add(&r, p.Only)
+		}
+	}
 }

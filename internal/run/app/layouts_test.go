@@ -64,7 +64,7 @@ func (s *stage) askHistory(t *testing.T, began time.Time) {
 	// The span includes the minute that has not ended yet.
 	past, err := reader.Past(t.Context(), store.Span{Cluster: s.names[0], From: began, To: time.Now().Add(time.Minute), Step: time.Minute})
 	etcdtest.OK(t, err)
-	if !slices.ContainsFunc(past.Rows, func(r store.Row) bool { return r.Sums[store.Fsync].Last > 0 }) {
+	if !slices.ContainsFunc(past.Rows, func(r store.PackedRow) bool { return r.Sum(store.Fsync).Last > 0 }) {
 		t.Errorf("none of the %d rows of the history has an fsync time", len(past.Rows))
 	}
 }

@@ -90,6 +90,8 @@ type api struct {
 	cache         responseCache
 	eventStreams  *concurrencyLimiter // limits event streams
 	pageStreams   *concurrencyLimiter // limits page update streams, so that they cannot starve event streams
+	turns         *historyTurns
+	pageTurns     *historyTurns // separate, so that the API cannot delay the status page
 	scopes        *scopedHandlerCache
 }
 
@@ -103,6 +105,7 @@ func newAPI(o Options) *api {
 	return &api{
 		Options: o, startTime: time.Now(), proxySlots: newProxySlots(), limits: newLimits(o.Settings),
 		eventStreams: newConcurrencyLimiter(o.Settings.MaxConcurrent), pageStreams: newConcurrencyLimiter(o.Settings.MaxConcurrent), scopes: &scopedHandlerCache{},
+		turns: newHistoryTurns(o.Settings.Timeout), pageTurns: newHistoryTurns(o.Settings.Timeout),
 	}
 }
 

@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"net/http"
 	"slices"
@@ -26,14 +27,6 @@ func (a *api) readArchive(q *apiRequest, span store.Span, points []store.Point) 
 	return past, nil
 }
 
-func rowsOf(points []store.Point) []store.Row {
-	var rows []store.Row
-	for i := range points {
-		rows = append(rows, points[i].Rows()...)
-	}
-	return rows
-}
-
 // readNewest is like readArchive, but returns at most maxPoints steps, ending at the newest data. truncated
 // is true if older steps were skipped. Reading the whole range could use a lot of memory, and Prometheus
 // rejects such queries.
@@ -54,7 +47,7 @@ func (a *api) readNewest(q *apiRequest, span store.Span, points []store.Point) (
 	// roughly, and the second refines the result.
 	partial := past.Partial
 	for range 2 {
-		rough, err := a.readArchive(q, store.Span{Cluster: span.Cluster, From: whole.From, To: whole.To, Most: defaultPointsPerSeries}, nil)
+		rough, err := a.readArchive(q, store.Span{Cluster: span.Cluster, From: whole.From, To: whole.To, Most: defaultPointsPerSeries, Only: span.Only}, nil)
 		if err != nil {
 			return past, false, err
 		}
@@ -62,7 +55,7 @@ func (a *api) readNewest(q *apiRequest, span store.Span, points []store.Point) (
 		if len(rough.Rows) == 0 {
 			break
 		}
-		last := slices.MaxFunc(rough.Rows, func(a, b store.Row) int { return a.At.Compare(b.At) }).At
+		last := slices.MaxFunc(rough.Rows, func(a, b store.PackedRow) int { return a.At.Compare(b.At) }).At
 		whole.From, whole.To = last, last.Add(max(rough.Step, span.Step))
 	}
 
@@ -78,6 +71,9 @@ func (a *api) readNewest(q *apiRequest, span store.Span, points []store.Point) (
 // storageUnavailable returns the API error for a failed archive query. The cause is only logged, because it contains
 // host names.
 func storageUnavailable(err error) error {
+	if errors.Is(err, errNoTurn) {
+		return err
+	}
 	return newProblem(http.StatusBadGateway, "storage_unavailable", "the history storage is not responding, "+
 		"and the requested data is no longer in memory").withCause(err)
 }
@@ -85,38 +81,50 @@ func storageUnavailable(err error) error {
 // series returns the history of a metric, one series for each member name with values. Removed members keep
 // their last name, and a replacement with the same name continues the series, as it does in Prometheus.
 func (c *historyMetric) series(past *store.Past, aggregate store.Aggregate, labels map[cluster.ID]string) []series {
-	sums := map[string]map[int64]store.Sum{} // by name, and by Unix time in milliseconds
+	rows := map[string][]*store.PackedRow{} // by name
 
 	// Within a step, a member precedes its replacement: removed members come first, in the order of their rows.
 	for _, current := range []bool{false, true} {
 		for i := range past.Rows {
 			r := &past.Rows[i]
 			_, isCurrent := labels[r.Member]
-			if isCurrent != current || r.Sums[c.metric].N == 0 || (r.Member != 0) != c.perMember {
+			if isCurrent != current || (r.Member != 0) != c.perMember || r.Sum(c.metric).N == 0 {
 				continue
 			}
 
-			name, at := cmp.Or(labels[r.Member], past.Labels[r.Member], r.Member.String()), r.At.UnixMilli()
-			if sums[name] == nil {
-				sums[name] = map[int64]store.Sum{}
+			name := cmp.Or(labels[r.Member], past.Labels[r.Member])
+			if name == "" {
+				name = r.Member.String()
 			}
-			sums[name][at] = sums[name][at].Then(r.Sums[c.metric])
+			rows[name] = append(rows[name], r)
 		}
 	}
 
 	var list []series
-	for _, name := range slices.Sorted(maps.Keys(sums)) {
-		s := series{Metric: c.name, Labels: map[string]string{}}
+	for _, name := range slices.Sorted(maps.Keys(rows)) {
+		s := series{Metric: c.name, Labels: map[string]string{}, Points: c.points(rows[name], aggregate)}
 		if c.perMember {
 			s.Labels["member"] = name
-		}
-		for _, at := range slices.Sorted(maps.Keys(sums[name])) {
-			value, _ := aggregate.Of(c.metric, new(sums[name][at]))
-			s.Points = append(s.Points, [2]float64{float64(at) / 1000, value / store.Metrics[c.metric].Scale})
 		}
 		list = append(list, s)
 	}
 	return list
+}
+
+// points returns a point for each time of the rows. Rows of the same time count in their order.
+func (c *historyMetric) points(rows []*store.PackedRow, aggregate store.Aggregate) [][2]float64 {
+	slices.SortStableFunc(rows, func(a, b *store.PackedRow) int { return cmp.Compare(a.At.UnixMilli(), b.At.UnixMilli()) })
+
+	points := make([][2]float64, 0, len(rows))
+	for len(rows) > 0 {
+		at, sum := rows[0].At.UnixMilli(), store.Sum{}
+		for ; len(rows) > 0 && rows[0].At.UnixMilli() == at; rows = rows[1:] {
+			sum = sum.Then(rows[0].Sum(c.metric))
+		}
+		value, _ := aggregate.Of(c.metric, &sum)
+		points = append(points, [2]float64{float64(at) / 1000, value / store.Metrics[c.metric].Scale})
+	}
+	return points
 }
 
 // scanArchive passes archived records to visit until visit returns true. The number of records read is
@@ -126,7 +134,7 @@ func (c *historyMetric) series(past *store.Past, aggregate store.Aggregate, labe
 // records are sufficient. A failed read is also an error if inMemory, the number of matching records in
 // memory, is 0, because an empty result would wrongly suggest that there are no records.
 func scanArchive[T any](q *apiRequest, f store.RecordFilter, required bool, inMemory int, visit func(T) (done bool)) error {
-	complete, err := scanRecords(q.Context(), q.api.Archive, f, visit)
+	complete, err := scanRecords(q.Context(), q.api.turns.limit(q.api.Archive), f, visit)
 	switch {
 	case err != nil && (required || inMemory == 0):
 		return storageUnavailable(err)
@@ -144,7 +152,7 @@ func scanArchive[T any](q *apiRequest, f store.RecordFilter, required bool, inMe
 func scanForReplicas[T any](q *apiRequest, f store.RecordFilter, visit func(T) (done bool)) {
 	ctx, cancel := context.WithTimeout(q.Context(), maxReplicaWait)
 	defer cancel()
-	if _, err := scanRecords(ctx, q.api.Archive, f, visit); err != nil {
+	if _, err := scanRecords(ctx, q.api.turns.limit(q.api.Archive), f, visit); err != nil {
 		q.api.Logger.DebugContext(ctx, "cannot read the records of other replicas", "err", err)
 	}
 }

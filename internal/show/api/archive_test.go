@@ -32,8 +32,8 @@ func (a archived) Past(_ context.Context, s store.Span) (store.Past, error) {
 	}
 	past := store.Past{Source: "sqlite", Step: time.Minute, Until: s.To, Labels: map[cluster.ID]string{7: "gone"}}
 	for i := range 60 {
-		r := store.Row{At: s.To.Truncate(time.Minute).Add(time.Duration(i-60) * time.Minute), Member: 7}
-		r.Sums[store.RTT] = store.SumOf(1000).Then(store.SumOf(3000))
+		r := store.PackedRow{At: s.To.Truncate(time.Minute).Add(time.Duration(i-60) * time.Minute), Member: 7}
+		r.Set(store.RTT, store.SumOf(1000).Then(store.SumOf(3000)))
 		past.Rows = append(past.Rows, r)
 	}
 	return past, a.err
@@ -115,8 +115,8 @@ func (ended) Past(_ context.Context, s store.Span) (store.Past, error) {
 	last := lastEnded()
 	for at := last.Add(-time.Hour); at.Before(last); at = at.Add(time.Minute) {
 		if !at.Before(s.From) && at.Before(s.To) {
-			r := store.Row{At: at, Member: 7}
-			r.Sums[store.RTT] = store.SumOf(1000)
+			r := store.PackedRow{At: at, Member: 7}
+			r.Set(store.RTT, store.SumOf(1000))
 			past.Rows = append(past.Rows, r)
 		}
 	}

@@ -40,7 +40,7 @@ func (a *api) availability(q *apiRequest) (any, error) {
 	if err != nil {
 		return nil, q.mapError(err)
 	}
-	earlier, partial, err := store.EarlierPeriods(q.Context(), a.Archive, store.Span{Cluster: name, From: from, To: to}, recent)
+	earlier, partial, err := store.EarlierPeriods(q.Context(), a.turns.limit(a.Archive), store.Span{Cluster: name, From: from, To: to}, recent)
 	if err != nil {
 		return nil, storageUnavailable(err)
 	}

@@ -82,29 +82,32 @@ func (a *api) history(q *apiRequest) (any, error) {
 
 	span := store.Span{Cluster: name, From: from, To: to, Step: step, Most: min(limit, defaultPointsPerSeries), Aggregate: store.Aggregate(aggregate)}
 	span = span.InWholeSteps(step)
+	metrics := slices.DeleteFunc(slices.Clone(historyMetrics), func(c historyMetric) bool { return !matchesFilter(wanted, c.name) })
+	for _, c := range metrics {
+		span.Only |= store.Select(c.metric, c.perMember)
+	}
 
 	// Only a point from before the span shows that memory has all of the first step.
-	earlier := span.From.Add(-time.Minute)
-	points, err := a.Fleet.History(name, earlier)
+	points, err := a.Fleet.History(name, span.From.Add(-time.Minute))
 	if err != nil {
 		return nil, q.mapError(err)
 	}
-	inMemory := store.CoversSince(points, earlier)
-	points = slices.DeleteFunc(points, func(p store.Point) bool {
-		beginsNextStep := step > 0 && p.At.Equal(span.To)
-		return p.At.Before(span.From) || p.At.After(span.To) || beginsNextStep
-	})
+	inMemory := store.CoversSince(points, span.From.Add(-time.Minute))
+	archived := a.Archive != nil && (source == "storage" || source != "memory" && !inMemory)
+
+	end, err := a.turns.awaitMetrics(q.Context(), archived, span)
+	if err != nil {
+		return nil, err
+	}
+	defer end()
+
+	past, truncated, err := a.readHistory(q, span, archived)
+	if err != nil {
+		return nil, err
+	}
 	labels, err := a.Fleet.Labels(name)
 	if err != nil {
 		return nil, q.mapError(err)
-	}
-
-	past, truncated := store.Past{Source: "memory", Step: step, Rows: store.Merge(rowsOf(points), span.From, step)}, false
-	if a.Archive != nil && (source == "storage" || source != "memory" && !inMemory) {
-		past, truncated, err = a.readNewest(q, span, points)
-		if err != nil {
-			return nil, err
-		}
 	}
 
 	answer := historyResponse{
@@ -114,11 +117,7 @@ func (a *api) history(q *apiRequest) (any, error) {
 	if slices.Contains(wanted, "cluster_has_quorum") && past.Step > 0 && slices.ContainsFunc(past.Rows, omitsUnknownQuorum) {
 		answer.Partial = true
 	}
-	for i := range historyMetrics {
-		c := &historyMetrics[i]
-		if !matchesFilter(wanted, c.name) {
-			continue
-		}
+	for _, c := range metrics {
 		for _, s := range c.series(&past, span.Aggregate, labels) {
 			if len(s.Points) > limit { // keep the newest points
 				s.Points, answer.Truncated = s.Points[len(s.Points)-limit:], true
@@ -126,32 +125,37 @@ func (a *api) history(q *apiRequest) (any, error) {
 			answer.Series = append(answer.Series, s)
 		}
 	}
+	return answer.encode(format)
+}
 
-	if format == "csv" {
-		return answer.csv()
+// readHistory reads a span from memory, or also from the archive. It fetches the points itself, so that a request
+// holds none while it waits for its turn.
+func (a *api) readHistory(q *apiRequest, span store.Span, archived bool) (past store.Past, truncated bool, err error) {
+	points, err := a.Fleet.History(span.Cluster, span.From.Add(-time.Minute))
+	if err != nil {
+		return past, false, q.mapError(err)
 	}
-	return answer, nil
+	points = slices.DeleteFunc(points, func(p store.Point) bool {
+		beginsNextStep := span.Step > 0 && p.At.Equal(span.To)
+		return p.At.Before(span.From) || p.At.After(span.To) || beginsNextStep
+	})
+	if archived {
+		return a.readNewest(q, span, points)
+	}
+
+	past = store.Past{Source: "memory", Step: span.Step, Only: span.Only | store.Select(store.Up, false)} // for omitsUnknownQuorum
+	past.Include(points)
+	return past, false, nil
 }
 
 // omitsUnknownQuorum reports whether a cluster's row has times without a value for the quorum, as when no member
 // responded. An aggregate of the rest flatters.
-func omitsUnknownQuorum(r store.Row) bool {
-	up, confirmed := &r.Sums[store.Up], &r.Sums[store.Confirmed]
+func omitsUnknownQuorum(r store.PackedRow) bool {
+	up, confirmed := r.Sum(store.Up), r.Sum(store.Confirmed)
 	return r.Member == 0 && up.N > 0 && (confirmed.N < up.N || up.Mean() < 1)
 }
 
-func (h *historyResponse) csv() (typedBody, error) {
-	rows := [][]string{{"time", "cluster", "member", "metric", "value"}}
-	for _, s := range h.Series {
-		for _, p := range s.Points {
-			at := time.UnixMilli(int64(p[0] * 1000)).UTC().Format(time.RFC3339)
-			rows = append(rows, []string{at, h.Cluster, s.Labels["member"], s.Metric, strconv.FormatFloat(p[1], 'g', -1, 64)})
-		}
-	}
-	t, err := encodeCSV(rows)
-	t.partial = h.Partial
-	return t, err
-}
+const csvType = "text/csv; charset=utf-8"
 
 // encodeCSV encodes rows as CSV. It escapes non-numeric cells so that a spreadsheet does not interpret them
 // as formulas.
@@ -165,5 +169,5 @@ func encodeCSV(rows [][]string) (typedBody, error) {
 	}
 	var buf bytes.Buffer
 	err := csv.NewWriter(&buf).WriteAll(rows)
-	return typedBody{contentType: "text/csv; charset=utf-8", body: buf.Bytes()}, err
+	return typedBody{contentType: csvType, body: buf.Bytes()}, err
 }

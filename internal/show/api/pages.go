@@ -1,6 +1,7 @@
 package api
 
 import (
+	"context"
 	"net/http"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/benchmark/jobs"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 	"github.com/etcd-monitor/etcd-monitor/internal/show/api/page"
 )
 
@@ -24,7 +26,10 @@ func (a *api) pageRoutes() (table []route) {
 		Benchmarks: a.benchmarksOf, Operations: a.operationsOf, Remedies: a.Remedies.Report, Findings: a.findings,
 		MayChange: func(r *http.Request, cluster string) bool { return a.requireOperatorOn(rightsOf(r), cluster) == nil },
 		Metrics:   func(r *http.Request) bool { return !a.NoExport && rightsOf(r).canReadAll },
-		Logger:    a.Logger, Version: version.Version, Dashboards: a.Dashboards, Archive: a.Archive, Login: a.Login != nil,
+		Logger:    a.Logger, Version: version.Version, Dashboards: a.Dashboards, Archive: a.pageTurns.limit(a.Archive), Login: a.Login != nil,
+		AwaitTurn: func(ctx context.Context, archived bool) (func(), error) {
+			return a.pageTurns.awaitMetrics(ctx, archived, store.Span{})
+		},
 		MetricsLink: strings.TrimPrefix(a.Settings.MetricsPath(), "/"),
 	}
 

@@ -68,10 +68,12 @@ func TestMemberThatIsDownIsNotShownAsRunning(t *testing.T) {
 
 func TestReplacementContinuesTheSeriesOfItsName(t *testing.T) {
 	t.Parallel()
-	row := func(member cluster.ID, second int64, value uint64) store.Row {
-		return store.Row{At: time.Unix(second, 0), Member: member, Sums: [store.NumMetrics]store.Sum{store.Lag: store.SumOf(value)}}
+	row := func(member cluster.ID, second int64, value uint64) store.PackedRow {
+		r := store.PackedRow{At: time.Unix(second, 0), Member: member}
+		r.Set(store.Lag, store.SumOf(value))
+		return r
 	}
-	past := store.Past{Labels: map[cluster.ID]string{1: "a", 2: "a"}, Rows: []store.Row{row(1, 20, 3), row(1, 30, 4), row(2, 10, 1), row(2, 20, 9)}}
+	past := store.Past{Labels: map[cluster.ID]string{1: "a", 2: "a"}, Rows: []store.PackedRow{row(1, 20, 3), row(1, 30, 4), row(2, 10, 1), row(2, 20, 9)}}
 	lag := historyMetric{metric: store.Lag, perMember: true}
 
 	for aggregate, want := range map[store.Aggregate]string{store.Max: "[[10 1] [20 9] [30 4]]", store.Last: "[[10 1] [20 3] [30 4]]"} {

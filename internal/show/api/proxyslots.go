@@ -55,10 +55,10 @@ type proxyTurn struct {
 // awaitTurn waits until a request may be sent to the named cluster. The caller must end the turn.
 func (p *proxySlots) awaitTurn(ctx context.Context, name string) (*proxyTurn, error) {
 	ofCluster := p.ofCluster(name)
-	if err := takeProxySlot(ctx, ofCluster); err != nil {
+	if err := takeSlot(ctx, ofCluster); err != nil {
 		return nil, err
 	}
-	if err := takeProxySlot(ctx, p.prompt); err != nil {
+	if err := takeSlot(ctx, p.prompt); err != nil {
 		<-ofCluster
 		return nil, err
 	}
@@ -74,7 +74,7 @@ func (t *proxyTurn) awaitBuffer(ctx context.Context) error {
 		return nil
 	}
 
-	if err := takeProxySlot(ctx, t.slots.late); err != nil {
+	if err := takeSlot(ctx, t.slots.late); err != nil {
 		return err
 	}
 	t.held = append(t.held, t.slots.late)
@@ -90,7 +90,7 @@ func (t *proxyTurn) end() {
 	}
 }
 
-func takeProxySlot(ctx context.Context, slots chan struct{}) error {
+func takeSlot(ctx context.Context, slots chan struct{}) error {
 	select {
 	case slots <- struct{}{}:
 		return nil

@@ -21,6 +21,7 @@ import (
 type typedBody struct {
 	contentType string
 	body        []byte
+	plainSize   int  // if not 0, body is compressed with gzip, and this is its original length
 	partial     bool // the history is incomplete; reported in a response header
 }
 
@@ -99,6 +100,10 @@ func (e *encodedResponse) write(w http.ResponseWriter, r *http.Request) {
 	}
 
 	h.Set("Content-Type", e.contentType)
+	if e.plainSize > 0 {
+		_ = httpserver.SendGzipped(w, r, e.body, e.plainSize) // the handler has compressed it, so it is valid
+		return
+	}
 	if len(e.body) >= minCompressSize { // also for HEAD, which must report the same Content-Length as GET
 		_ = httpserver.Send(w, r, e.body) // compressing in memory cannot fail
 		return

@@ -100,7 +100,10 @@ func (a *api) restrictedTo(visible clusterSet) *api {
 		}
 		return name
 	}
-	return &api{Options: o, startTime: a.startTime, proxySlots: a.proxySlots, limits: a.limits, eventStreams: a.eventStreams, pageStreams: a.pageStreams, scopes: a.scopes}
+	return &api{
+		Options: o, startTime: a.startTime, proxySlots: a.proxySlots, limits: a.limits, scopes: a.scopes,
+		eventStreams: a.eventStreams, pageStreams: a.pageStreams, turns: a.turns, pageTurns: a.pageTurns,
+	}
 }
 
 // clusterSet is the set of clusters that a caller may see.

@@ -208,7 +208,7 @@ func (r *Reader) Past(ctx context.Context, s store.Span) (store.Past, error) {
 
 func (r *Reader) read(ctx context.Context, s store.Span, step time.Duration) (store.Past, error) {
 	s = s.InWholeSteps(step)
-	past := store.Past{Source: "prometheus", Step: step, Aggregated: true, Until: s.From}
+	past := store.Past{Source: "prometheus", Step: step, Only: s.Only, Aggregated: true, Until: s.From}
 
 	server, selector := &compatClient{reader: r, resolution: step / 2}, r.naming.Selector(s.Cluster)
 	ids, err := queryMemberIDs(ctx, server, selector, s, &past)
@@ -217,7 +217,7 @@ func (r *Reader) read(ctx context.Context, s store.Span, step time.Duration) (st
 	}
 
 	var mu sync.Mutex // guards rows and errs
-	rows, errs := map[rowKey]*store.Row{}, []error(nil)
+	rows, errs := map[rowKey]*store.PackedRow{}, []error(nil)
 	fetch := func(metric store.Metric, name string) {
 		matrix, err := server.query(ctx, buildQuery(metric, name, selector, s, step), s, step)
 
@@ -235,8 +235,10 @@ func (r *Reader) read(ctx context.Context, s store.Span, step time.Duration) (st
 
 	var wg sync.WaitGroup
 	for metric, f := range store.Metrics {
-		wg.Go(func() { fetch(store.Metric(metric), f.Metric) })
-		if f.Cluster != "" {
+		if s.Only.Has(store.Metric(metric), true) {
+			wg.Go(func() { fetch(store.Metric(metric), f.Metric) })
+		}
+		if f.Cluster != "" && s.Only.Has(store.Metric(metric), false) {
 			wg.Go(func() { fetch(store.Metric(metric), f.Cluster) })
 		}
 	}
@@ -264,7 +266,7 @@ type rowKey struct {
 }
 
 // fillRows stores the values of a metric in the rows they belong to.
-func fillRows(rows map[rowKey]*store.Row, id cluster.ID, metric store.Metric, values []model.SamplePair, step time.Duration) {
+func fillRows(rows map[rowKey]*store.PackedRow, id cluster.ID, metric store.Metric, values []model.SamplePair, step time.Duration) {
 	for _, v := range values {
 		value := float64(v.Value) * store.Metrics[metric].Scale
 		if math.IsNaN(value) || value < 0 || value > store.MaxAggregate {
@@ -273,15 +275,15 @@ func fillRows(rows map[rowKey]*store.Row, id cluster.ID, metric store.Metric, va
 		at := v.Timestamp.Time().Add(-step).UTC()
 		key := rowKey{at.Unix(), id}
 		if rows[key] == nil {
-			rows[key] = &store.Row{At: at, Member: id}
+			rows[key] = &store.PackedRow{At: at, Member: id}
 		}
-		rows[key].Sums[metric] = store.SumOfAggregate(value)
+		rows[key].Set(metric, store.SumOfAggregate(value))
 	}
 }
 
 // sortedRows returns the rows, oldest first.
-func sortedRows(rows map[rowKey]*store.Row) []store.Row {
-	list := make([]store.Row, 0, len(rows))
+func sortedRows(rows map[rowKey]*store.PackedRow) []store.PackedRow {
+	list := make([]store.PackedRow, 0, len(rows))
 	for _, key := range slices.SortedFunc(maps.Keys(rows), func(a, b rowKey) int { return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.member, b.member)) }) {
 		list = append(list, *rows[key])
 	}

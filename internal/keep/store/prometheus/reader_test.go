@@ -130,11 +130,11 @@ func TestReaderLoadsHistoryFromRealPrometheus(t *testing.T) {
 				continue
 			}
 			found = true
-			size, rtt := r.Sums[store.Size].Mean(), r.Sums[store.RTT].Mean()
+			size, rtt := r.Sum(store.Size).Mean(), r.Sum(store.RTT).Mean()
 			if math.Abs(size-want[0]) > 0.01 || math.Abs(rtt-want[1]) > 0.01 {
 				t.Errorf("%s: size %g, round trip %g, want %v", aggregate, size, rtt, want)
 			}
-			if r.Sums[store.Up].Last != 1 {
+			if r.Sum(store.Up).Last != 1 {
 				t.Errorf("%s: the exporter that is cut off takes precedence", aggregate)
 			}
 		}
@@ -159,7 +159,7 @@ func TestReaderLoadsHistoryFromRealPrometheus(t *testing.T) {
 		t.Fatal(err)
 	}
 	own, err := paris.Past(t.Context(), store.Span{Cluster: "main", From: from, To: from.Add(time.Hour), Step: time.Hour, Aggregate: store.Max})
-	if err != nil || len(own.Labels) != 1 || len(own.Rows) != 1 || own.Rows[0].Sums[store.Size].Last != 100 {
+	if err != nil || len(own.Labels) != 1 || len(own.Rows) != 1 || own.Rows[0].Sum(store.Size).Last != 100 {
 		t.Errorf("for one of two sites: %+v %v", own, err)
 	}
 

@@ -29,13 +29,13 @@ type piece struct {
 // readPieces returns the pieces of a level that begin in a period, oldest first.
 func readPieces(ctx context.Context, q querier, l *rollupLevel, rank int, ids []int64, span period) ([]piece, error) {
 	values := map[int64]uint64{}
-	err := readRows(ctx, q, l, ids, span.from, span.to, false, func(_ int64, r *store.Row) {
+	err := readRows(ctx, q, l, ids, span.from, span.to, detail{}, func(_ int64, r *store.Row) {
 		for _, sum := range r.Sums {
 			values[r.At.Unix()] += sum.N
 		}
 	})
 
-	var pieces []piece
+	pieces := make([]piece, 0, len(values))
 	for _, at := range slices.Sorted(maps.Keys(values)) {
 		step := period{from: at, to: at + max(l.step, 1)}
 		pieces = append(pieces, piece{segment: segment{period: step, level: l}, values: values[at], rank: rank})

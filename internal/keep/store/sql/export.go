@@ -101,7 +101,7 @@ func (h *History) export(ctx context.Context, write func(*line) error) error {
 		l := &levels[i]
 		for _, s := range all { // one by one, to save memory
 			var failed error
-			err := readRows(ctx, h.db, l, []int64{s.id}, 0, endOfTime, true, func(_ int64, r *store.Row) {
+			err := readRows(ctx, h.db, l, []int64{s.id}, 0, endOfTime, fullDetail, func(_ int64, r *store.Row) {
 				if failed == nil {
 					failed = write(lineOf(l, s, r))
 				}

@@ -151,7 +151,7 @@ func TestImportKeepsMissingValuesUnknown(t *testing.T) {
 		t.Errorf("%d of 5 points are unknown", n)
 	}
 	var rows []store.Row
-	ok(t, readRows(t.Context(), h.db, &h.levels[0], []int64{1}, 0, 1<<40, true, func(_ int64, r *store.Row) { rows = append(rows, *r) }))
+	ok(t, readRows(t.Context(), h.db, &h.levels[0], []int64{1}, 0, 1<<40, fullDetail, func(_ int64, r *store.Row) { rows = append(rows, *r) }))
 	for _, p := range store.PointsOf(rows) {
 		if p.Values[store.Up].OK {
 			t.Errorf("%v: %+v", p.At, p.Values)

@@ -121,7 +121,7 @@ func TestRollupsMatchRawPoints(t *testing.T) {
 					continue
 				}
 				steps--
-				values, s := want[r.Member][r.At.Unix()], r.Sums[store.Size]
+				values, s := want[r.Member][r.At.Unix()], r.Sum(store.Size)
 				if len(values) == 0 {
 					t.Fatalf("%v: %s at %v: nothing was written", step, r.Member, r.At)
 				}
@@ -387,7 +387,7 @@ func TestHistoryQueryLimitsRowsAndSeries(t *testing.T) {
 	past, err := h.Past(t.Context(), store.Span{Cluster: "east", From: now.Add(-47 * time.Hour), To: now.Add(time.Minute), Step: interval})
 	ok(t, err)
 	most := int(47*time.Hour/past.Step) * maxSeries
-	if len(past.Rows) != maxSeries || past.Rows[0].Member != 0 && !slices.ContainsFunc(past.Rows, func(r store.Row) bool { return r.Member == 0 }) || most > maxRows {
+	if len(past.Rows) != maxSeries || past.Rows[0].Member != 0 && !slices.ContainsFunc(past.Rows, func(r store.PackedRow) bool { return r.Member == 0 }) || most > maxRows {
 		t.Errorf("%d rows of %v", len(past.Rows), past.Step)
 	}
 }

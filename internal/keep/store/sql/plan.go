@@ -79,7 +79,9 @@ func (h *History) coverOf(ctx context.Context, levels []rollupLevel, chosen int,
 				return nil, err
 			}
 			all = append(all, pieces...)
-			remaining = append(remaining, gapsIn(gap, pieces)...)
+			if hasFiner := i > 0; hasFiner {
+				remaining = append(remaining, gapsIn(gap, pieces)...)
+			}
 		}
 
 		gaps = remaining

@@ -20,7 +20,7 @@ const (
 	// maxSeries is the maximum number of series in one result. If a cluster has more, its newest members are
 	// returned.
 	maxSeries = 300
-	// maxRows is the maximum number of rows in a result, at about half a kilobyte each. If the requested step
+	// maxRows is the maximum number of rows in a result, at about 100 bytes each. If the requested step
 	// would produce more rows, a longer step is used.
 	maxRows = 100_000
 )
@@ -51,7 +51,7 @@ func (h *History) Past(ctx context.Context, s store.Span) (store.Past, error) {
 		return store.Past{}, errNotConnected
 	}
 
-	past := store.Past{Source: e.name(), Labels: map[cluster.ID]string{}, Until: s.From}
+	past := store.Past{Source: e.name(), Only: s.Only, Labels: map[cluster.ID]string{}, Until: s.From}
 	members := map[int64]cluster.ID{}
 	var ids []int64
 	var id, member int64
@@ -90,22 +90,37 @@ func (h *History) Past(ctx context.Context, s store.Span) (store.Past, error) {
 		past.Offset = time.Duration(stepStart(0, seconds(step))) * time.Second
 	}
 
+	// The guides are read in full, and the other members only as far as the caller needs them.
+	others, othersFrom := ids[len(guides):], s.MembersFrom.Add(-step).Unix()
+	if !s.Only.HasMembers() {
+		others = nil
+	}
+	if step > 0 {
+		rows := int(s.To.Sub(s.From) / step)
+		if s.MembersFrom.IsZero() {
+			rows *= len(guides) + len(others)
+		}
+		past.Rows = make([]store.PackedRow, 0, min(rows, maxRows))
+	}
+
+	wanted := detail{only: s.Only, percentiles: s.Aggregate == store.P95}
 	for _, part := range plan {
 		last := int64(-1)
-		err := readRows(ctx, h.db, part.level, ids, part.from, part.to, s.Aggregate == store.P95, func(id int64, r *store.Row) {
+		add := func(id int64, r *store.Row) {
 			r.Member = members[id]
 			last = max(last, r.At.Unix())
-			past.Add(*r)
-		})
-		if err != nil {
+			past.Add(r)
+		}
+		if err := readRows(ctx, h.db, part.level, guides, part.from, part.to, wanted, add); err != nil {
+			return store.Past{}, err
+		}
+		if err := readRows(ctx, h.db, part.level, others, max(part.from, othersFrom), part.to, wanted, add); err != nil {
 			return store.Past{}, err
 		}
 		if last >= 0 {
 			past.Until = time.Unix(last, 0).Add(h.rowPeriod(part.level)).UTC()
 		}
 	}
-
-	past.Rows = store.Merge(past.Rows, time.Unix(0, 0).Add(past.Offset), step)
 	return past, nil
 }
 

@@ -66,7 +66,7 @@ func totalSize(t *testing.T, h *History, s store.Span) (total uint64) {
 	past, err := h.Past(t.Context(), s)
 	ok(t, err)
 	for _, r := range past.Rows {
-		total += r.Sums[store.Size].Total
+		total += r.Sum(store.Size).Total
 	}
 	return total
 }

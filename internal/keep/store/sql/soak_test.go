@@ -232,7 +232,7 @@ func fillSums(t *testing.T, h *History, l *rollupLevel, from, now int64, random 
 		var sum store.Row
 		for range points {
 			p := busyPoint(time.Unix(now, 0), random)
-			r := p.Rows()[1]
+			r := slices.Collect(p.Rows())[1]
 			for f := range r.Sums {
 				sum.Sums[f] = sum.Sums[f].Then(r.Sums[f])
 			}

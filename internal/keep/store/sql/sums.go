@@ -122,7 +122,7 @@ func (h *History) rollUpStep(ctx context.Context, i int, at int64, ids []int64, 
 			}
 
 			// If some of the finer rows have expired, the existing sum is more complete than the new one.
-			err := readRows(ctx, tx, l, some, span.from, span.to, false, func(id int64, existing *store.Row) {
+			err := readRows(ctx, tx, l, some, span.from, span.to, detail{}, func(id int64, existing *store.Row) {
 				if sums[id] != nil && pointsIn(sums[id]) < pointsIn(existing) {
 					delete(sums, id)
 				}
@@ -161,7 +161,7 @@ func sumUp(ctx context.Context, q querier, sources []rollupLevel, ids []int64, s
 		return err
 	}
 	if len(sources) == 1 {
-		return readRows(ctx, q, &sources[0], ids, span.from, span.to, true, add)
+		return readRows(ctx, q, &sources[0], ids, span.from, span.to, fullDetail, add)
 	}
 
 	for one := range slices.Chunk(ids, 1) {
@@ -175,7 +175,7 @@ func sumUp(ctx context.Context, q querier, sources []rollupLevel, ids []int64, s
 		}
 
 		for _, part := range bestCover(all) {
-			if err := readRows(ctx, q, part.level, one, part.from, part.to, true, add); err != nil {
+			if err := readRows(ctx, q, part.level, one, part.from, part.to, fullDetail, add); err != nil {
 				return err
 			}
 		}
@@ -245,39 +245,44 @@ func forEachRow(ctx context.Context, q querier, query string, args, into []any, 
 	return rows.Err()
 }
 
+// detail says what a read needs. The less it needs, the faster it is.
+type detail struct {
+	only        store.Selection
+	percentiles bool
+}
+
+var fullDetail = detail{percentiles: true}
+
 // readRows calls do for each row of the given series in a level between from and to, ordered by series and
-// time. It is faster if percentiles is false.
-func readRows(ctx context.Context, q querier, l *rollupLevel, ids []int64, from, to int64, percentiles bool, do func(id int64, r *store.Row)) error {
+// time. The row is valid only during the call.
+func readRows(ctx context.Context, q querier, l *rollupLevel, ids []int64, from, to int64, d detail, do func(id int64, r *store.Row)) error {
 	if len(ids) == 0 {
 		return nil
 	}
-	what := "sums"
-	if l.step == 0 {
-		what = strings.Join(metricColumns, ", ")
-	}
-	list := strings.Trim(strings.ReplaceAll(fmt.Sprint(ids), " ", ","), "[]")
-	query := fmt.Sprintf(`SELECT series, at, %s FROM %s WHERE series IN (%s) AND at >= $1 AND at < $2 ORDER BY series, at`, what, l.table, list)
 
 	var id, at int64
 	var sums sql.RawBytes
 	var values [store.NumMetrics]sql.NullInt64
-	into := []any{&id, &at, &sums}
-	if l.step == 0 {
-		into = into[:2]
-		for i := range values {
-			into = append(into, &values[i])
+	columns, into := []string{"series", "at"}, []any{&id, &at}
+	if l.step > 0 {
+		columns, into = append(columns, "sums"), append(into, &sums)
+	}
+	for f := range store.NumMetrics {
+		if wanted := d.only.Has(f, false) || d.only.Has(f, true); wanted && l.step == 0 {
+			columns, into = append(columns, metricColumns[f]), append(into, &values[f])
 		}
 	}
+	list := strings.Trim(strings.ReplaceAll(fmt.Sprint(ids), " ", ","), "[]")
+	query := fmt.Sprintf(`SELECT %s FROM %s WHERE series IN (%s) AND at >= $1 AND at < $2 ORDER BY series, at`, strings.Join(columns, ", "), l.table, list)
 
+	var r store.Row
 	return forEachRow(ctx, q, query, []any{from, to}, into, func() error {
-		r := store.Row{At: time.Unix(at, 0).UTC()}
-		if l.step > 0 {
-			if err := r.Decode(sums, percentiles); err != nil {
-				return fmt.Errorf("decode the row in %s for series %d at time %d: %w", l.table, id, at, err)
-			}
+		r = store.Row{At: time.Unix(at, 0).UTC()}
+		if err := r.Decode(sums, d.percentiles); err != nil {
+			return fmt.Errorf("decode the row in %s for series %d at time %d: %w", l.table, id, at, err)
 		}
 		for i, v := range values {
-			if l.step == 0 && v.Valid {
+			if v.Valid {
 				r.Sums[i] = store.SumOf(uint64(max(v.Int64, 0)))
 			}
 		}

@@ -172,7 +172,7 @@ func rowsAt(t *testing.T, h *History, l *rollupLevel, at time.Time) []store.Row 
 	ids, err := queryColumn[int64](t.Context(), h.db, `SELECT id FROM etcd_series`)
 	ok(t, err)
 	var rows []store.Row
-	ok(t, readRows(t.Context(), h.db, l, ids, at.Unix(), at.Unix()+1, true, func(_ int64, r *store.Row) { rows = append(rows, *r) }))
+	ok(t, readRows(t.Context(), h.db, l, ids, at.Unix(), at.Unix()+1, fullDetail, func(_ int64, r *store.Row) { rows = append(rows, *r) }))
 	if len(rows) != len(ids) {
 		t.Fatalf("%d rows of %d series", len(rows), len(ids))
 	}

@@ -203,12 +203,10 @@ func downsample(points []store.Point, n int) []store.Point {
 	}
 
 	last := len(points) - 1
-	var rows []store.Row
-	for i := range last {
-		rows = append(rows, points[i].Rows()...)
-	}
 	step := points[last].At.Sub(points[0].At)/time.Duration(n-1) + 1
-	return append(store.PointsOf(store.Merge(rows, points[0].At, step)), points[last])
+	steps := store.Past{Step: step, Offset: time.Duration(points[0].At.UnixNano())}
+	steps.Include(points[:last])
+	return append(store.PointsOf(steps.Rows), points[last])
 }
 
 // A distance between points is a gap if it exceeds minGap, and is gapFactor times the distances on both sides.

@@ -86,6 +86,8 @@ type Options struct {
 	Operations func(cluster string) []ops.Job     // recent operations, newest first
 	Remedies   func(cluster string) remedy.Report // state of the remediation policies
 	Findings   func(*fleet.View) []check.Finding  // the cluster's findings, with their steps
+	// AwaitTurn waits until charts may be built, from memory or also from the archive. The caller must end the turn.
+	AwaitTurn func(ctx context.Context, archived bool) (end func(), err error)
 	// Metrics reports whether the user may read the metrics.
 	Metrics func(r *http.Request) bool
 	// MetricsLink is the path of the metrics, relative to the start page.
@@ -290,25 +292,40 @@ func (p *pages) history(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	readEvents := p.readEvents
-	if store.CoversSince(points, span.From) { // Charts from memory must not wait for a failing storage.
-		readEvents = p.readEventsPromptly
-	}
-	stored := readEvents(r.Context(), name, span, maxChartEvents)
-	events := p.eventsWithin(name, span, stored)
-	points, partial := p.withArchived(r.Context(), name, span, points)
-
-	view, _ := p.live.lastRoundView(name) // empty if the cluster has just been removed
-	charts := chartDataOf(&view, points, events, span.From, span.To)
-	charts.addOutages(p.availability(name, span, stored))
-	charts.Partial = partial || stored.failed || stored.periodsPartial
-	columns, err := json.Marshal(charts)
+	columns, err := p.encodeCharts(r.Context(), name, span, store.CoversSince(points, span.From))
 	if err != nil {
 		return err
 	}
 
 	w.Header().Set("Content-Type", "application/json")
 	return httpserver.Send(w, r, columns)
+}
+
+// encodeCharts builds the charts in its turn. It reads the points again, so that a request that waits holds none.
+func (p *pages) encodeCharts(ctx context.Context, name string, span window, inMemory bool) ([]byte, error) {
+	var stored *storedEvents
+	if inMemory { // Charts from memory must not wait for a failing storage, nor hold their turn for it.
+		stored = p.readEventsPromptly(ctx, name, span, maxChartEvents)
+	}
+
+	end, err := p.AwaitTurn(ctx, !inMemory && p.Archive != nil)
+	if err != nil {
+		return nil, err
+	}
+	defer end()
+
+	if !inMemory {
+		stored = p.readEvents(ctx, name, span, maxChartEvents)
+	}
+	events := p.eventsWithin(name, span, stored)
+	points, _ := p.Fleet.History(name, span.From) // none if the cluster has just been removed
+	points, partial := p.withArchived(ctx, name, span, points)
+
+	view, _ := p.live.lastRoundView(name) // empty if the cluster has just been removed
+	charts := chartDataOf(&view, points, events, span.From, span.To)
+	charts.addOutages(p.availability(name, span, stored))
+	charts.Partial = partial || stored.failed || stored.periodsPartial
+	return json.Marshal(charts)
 }
 
 // withArchived adds history that is no longer in memory. If the archive fails, the charts

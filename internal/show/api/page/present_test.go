@@ -49,8 +49,9 @@ func TestRollingRestartWithinOneStepIsNoOutage(t *testing.T) {
 	points[0].Members[0].Values[store.Up] = cluster.Known[int64](0)
 	points[1].Members[1].Values[store.Up] = cluster.Known[int64](0)
 
-	rows := store.Merge(append(points[0].Rows(), points[1].Rows()...), points[0].At, time.Hour)
-	if h := chartOf(store.PointsOf(rows)); len(h.Outages) > 0 {
+	past := store.Past{Step: time.Hour, Offset: time.Duration(points[0].At.UnixNano())}
+	past.Include(points)
+	if h := chartOf(store.PointsOf(past.Rows)); len(h.Outages) > 0 {
 		t.Error("the chart shows an outage")
 	}
 }
