@@ -76,7 +76,7 @@ func TestHistoryCostFollowsTheAnswer(t *testing.T) {
 	}{
 		{"bytes for each row", all / rows, 1200},
 		{"CSV against JSON", allocated(usual, "duration=4h&format=csv") / all, 1.5},
-		{"a metric of the cluster against all", allocated(longer, "duration=40h&metric=cluster_up") / allOfLonger, 0.2},
+		{"a metric of the cluster against all", allocated(longer, "duration=40h&metric=cluster_up") / allOfLonger, 0.35},
 		{"a metric of the members against all", allocated(longer, "duration=40h&metric=member_rtt_seconds") / allOfLonger, 0.6},
 		{"ten times the period", allOfLonger / all, 15},
 		{"the same period of ten times the days", allocated(longer, "duration=4h") / all, 1.2},

@@ -150,9 +150,9 @@ func TestImportKeepsMissingValuesUnknown(t *testing.T) {
 	if n := number(t, h.db, `SELECT count(*) FROM etcd_points WHERE up IS NULL AND size IS NULL`); n != 5 {
 		t.Errorf("%d of 5 points are unknown", n)
 	}
-	var rows []store.Row
-	ok(t, readRows(t.Context(), h.db, &h.levels[0], []int64{1}, 0, 1<<40, fullDetail, func(_ int64, r *store.Row) { rows = append(rows, *r) }))
-	for _, p := range store.PointsOf(rows) {
+	var past store.Past
+	ok(t, readRows(t.Context(), h.db, &h.levels[0], []int64{1}, 0, 1<<40, fullDetail, func(_ int64, r *store.Row) { past.Add(r) }))
+	for _, p := range store.PointsOf(past.Rows) {
 		if p.Values[store.Up].OK {
 			t.Errorf("%v: %+v", p.At, p.Values)
 		}
