@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"runtime/debug"
 	"strings"
 	"time"
 
@@ -47,7 +48,7 @@ type BatchLine struct {
 }
 
 func (b *batch) run(ctx context.Context, stdout, stderr io.Writer) error {
-	lines, err := textfile.Await(ctx, b.read)
+	file, err := textfile.Await(ctx, b.read)
 	if err != nil {
 		return err
 	}
@@ -56,13 +57,17 @@ func (b *batch) run(ctx context.Context, stdout, stderr io.Writer) error {
 		return err
 	}
 
-	failed := 0
-	for i, l := range lines {
+	var shared worker
+	defer shared.stop()
+
+	failed, left := 0, file.count
+	for l := range file.lines { // read has found no error in them.
+		left--
 		if ctx.Err() != nil {
 			return cli.Interrupted(ctx, fmt.Errorf("interrupted before line %d", l.Line))
 		}
 
-		t := &target{file: b.target.file, output: "simple", batchCluster: &c, loadedConfig: b.target.loadedConfig}
+		t := &target{file: b.target.file, output: "simple", batchCluster: &c, worker: &shared, loadedConfig: b.target.loadedConfig}
 		var out, errs bytes.Buffer
 		began := time.Now()
 		l.ExitCode = t.run(ctx, l.Command, &out, &errs)
@@ -76,16 +81,16 @@ func (b *batch) run(ctx context.Context, stdout, stderr io.Writer) error {
 			continue
 		}
 		failed++
-		if !b.continueOnError && i == len(lines)-1 {
+		if !b.continueOnError && left == 0 {
 			return fmt.Errorf("line %d failed", l.Line)
 		}
 		if !b.continueOnError {
-			return fmt.Errorf("line %d failed; %s skipped", l.Line, display.Count(len(lines)-i-1, "command"))
+			return fmt.Errorf("line %d failed; %s skipped", l.Line, display.Count(left, "command"))
 		}
 	}
 
 	if failed > 0 {
-		return fmt.Errorf("%d of %d commands failed", failed, len(lines))
+		return fmt.Errorf("%d of %d commands failed", failed, file.count)
 	}
 	return nil
 }
@@ -94,8 +99,17 @@ func (b *batch) run(ctx context.Context, stdout, stderr io.Writer) error {
 // in the last command is found before the first command runs.
 const maxBatchBytes = 64 << 20
 
-// read reads and parses the whole batch without running any command.
-func (b *batch) read() ([]BatchLine, error) {
+// largeBatchBytes is the size from which the text of a batch dominates the memory.
+const largeBatchBytes = 8 << 20
+
+// batchFile is a batch without syntax errors. It keeps only the text, which is far smaller than the parsed commands.
+type batchFile struct {
+	text  string
+	count int // of commands
+}
+
+// read reads and checks the whole batch without running any command.
+func (b *batch) read() (*batchFile, error) {
 	name, from := b.file, b.target.stdin
 	switch {
 	case name != "-":
@@ -111,40 +125,80 @@ func (b *batch) read() ([]BatchLine, error) {
 		name = "standard input"
 	}
 
-	text, err := io.ReadAll(io.LimitReader(from, maxBatchBytes+1))
-	if err == nil && len(text) > maxBatchBytes {
-		err = fmt.Errorf("the batch is larger than %d MiB: split it into several batches", maxBatchBytes>>20)
-	}
-	if err == nil {
-		text, err = textfile.Text(text)
-	}
-	if err == nil && bytes.ContainsRune(text, 0) {
-		err = errors.New("no argument can contain a NUL byte: save the file as UTF-8")
-	}
+	text, err := readBatchText(from)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
-
-	if line, column, why := textfile.FindLookalikeInCommands(string(text)); why != "" {
+	if line, column, why := textfile.FindLookalikeInCommands(text); why != "" {
 		return nil, cli.UsageError(fmt.Errorf("%s:%d:%d: %s, or quote the word if it is intentional", name, line, column, why))
 	}
 
-	var lines []BatchLine
-	for rest, n := string(text), 1; rest != ""; {
-		words, length, err := SplitWords(rest)
+	file := &batchFile{text: text}
+	for l, err := range file.lines {
+		if _, command := splitFlags(l.Command); len(command) > 0 && command[0] == "batch" {
+			err = errors.New("batches cannot be nested")
+		}
 		if err != nil {
-			return nil, cli.UsageError(fmt.Errorf("%s:%d: %w", name, n+strings.Count(rest[:length], "\n"), err))
+			return nil, cli.UsageError(fmt.Errorf("%s:%d: %w", name, l.Line, err))
 		}
-		if _, command := splitFlags(words); len(command) > 0 && command[0] == "batch" {
-			return nil, cli.UsageError(fmt.Errorf("%s:%d: batches cannot be nested", name, n))
-		}
-		if len(words) > 0 {
-			lines = append(lines, BatchLine{Line: n, Command: words})
-		}
-		n += strings.Count(rest[:length], "\n")
-		rest = rest[length:]
+		file.count++
 	}
-	return lines, nil
+	return file, nil
+}
+
+// readBatchText decodes like [textfile.Text], but holds only one copy of the text.
+func readBatchText(from io.Reader) (string, error) {
+	tooLarge := fmt.Errorf("the batch is larger than %d MiB: split it into several batches", maxBatchBytes>>20)
+	var size int64 // 0 for a pipe
+	if f, isFile := from.(*os.File); isFile {
+		if info, err := f.Stat(); err == nil {
+			size = info.Size()
+		}
+	}
+	if size > maxBatchBytes {
+		return "", tooLarge
+	}
+
+	var text strings.Builder
+	text.Grow(int(size))
+	limited := &io.LimitedReader{R: from, N: maxBatchBytes + 1}
+	decoded := textfile.NewReader(limited)
+	_, err := io.CopyN(&text, decoded, largeBatchBytes)
+	if err == nil {
+		debug.SetGCPercent(20) // Garbage would otherwise grow as large as the text.
+		if size < largeBatchBytes {
+			text.Grow(maxBatchBytes - text.Len()) // For a pipe. Growing in steps would take several times the size.
+		}
+		_, err = io.Copy(&text, decoded)
+	}
+
+	switch {
+	case limited.N == 0:
+		return "", tooLarge
+	case err != nil && !errors.Is(err, io.EOF):
+		return "", err
+	case strings.Contains(text.String(), "\x00"):
+		return "", errors.New("no argument can contain a NUL byte: save the file as UTF-8")
+	case !strings.Contains(text.String(), "\n"): // With CR line endings, a first comment would hide all commands.
+		return strings.ReplaceAll(text.String(), "\r", "\n"), nil
+	}
+	return text.String(), nil
+}
+
+// lines yields the commands. A syntax error comes with the number of its line, and ends them.
+func (f *batchFile) lines(yield func(BatchLine, error) bool) {
+	for rest, n := f.text, 1; rest != ""; {
+		words, length, err := SplitWords(rest)
+		next := n + strings.Count(rest[:length], "\n")
+		if err != nil {
+			yield(BatchLine{Line: next}, err)
+			return
+		}
+		if len(words) > 0 && !yield(BatchLine{Line: n, Command: words}, nil) {
+			return
+		}
+		rest, n = rest[length:], next
+	}
 }
 
 // failure returns the command's error, for use if its result cannot be printed. It is nil if the command succeeded.

@@ -44,8 +44,9 @@ func RunAsEtcdctl() {
 	if strings.TrimSuffix(filepath.Base(os.Args[0]), ".exe") != etcdctlName {
 		return
 	}
+	var settings []string
 	if flags := os.Getenv(settingsVariable); flags != "" {
-		os.Args = slices.Insert(os.Args, 1, strings.Split(flags, settingsSeparator)...)
+		settings = strings.Split(flags, settingsSeparator)
 		_ = os.Unsetenv(settingsVariable)
 	}
 
@@ -56,8 +57,17 @@ func RunAsEtcdctl() {
 	}
 
 	_ = os.Unsetenv(VariablePrefix + "API") // most scripts set ETCDCTL_API, which makes etcdctl 3.6 and later warn
-	explainFailures(os.Args[1:], serverName, os.Stderr)
-	ctlv3.MustStart()
+	run := func(args []string) {
+		os.Args = slices.Concat(os.Args[:1], settings, args)
+		stop := explainFailures(os.Args[1:], serverName, os.Stderr)
+		ctlv3.MustStart()
+		stop()
+	}
+
+	if mark := os.Getenv(workerVariable); mark != "" {
+		os.Exit(cli.Fail(os.Stderr, serveBatch(mark, run)))
+	}
+	run(os.Args[1:])
 	os.Exit(cli.ExitOK)
 }
 
@@ -94,7 +104,11 @@ func (t *target) runInEtcdctl(ctx context.Context, args []string, stdout, stderr
 		settings["dial-timeout"] = timeout
 	}
 	serverName := cmp.Or(t.serverName, config.ServerName(c, cmp.Or(c.Endpoints...)))
-	return etcdctl(ctx, withServerName(etcdctlEnv(environ, settings, flags), serverName), args, t.stdin, stdout, stderr)
+	env := withServerName(etcdctlEnv(environ, settings, flags), serverName)
+	if t.worker != nil && canShareWorker(args) {
+		return t.worker.run(ctx, env, args, stdout, stderr)
+	}
+	return etcdctl(ctx, env, args, t.stdin, stdout, stderr)
 }
 
 // checkEtcdctlTarget is [cli.Input.CheckTarget] for an etcdctl command line, in which --cluster has another meaning.

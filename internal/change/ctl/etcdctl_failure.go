@@ -65,23 +65,35 @@ func (c connectionCheck) timeoutReasons(message string) []string {
 	return append([]string{throughProxy}, c.failures...)
 }
 
-// explainFailures installs a failureExplainer if the etcdctl command in args needs a connection to etcd.
-func explainFailures(args []string, serverName string, stderr io.Writer) {
+// clientLog leads to the explainer of the current command, because the log can be redirected only once.
+var (
+	clientLog         struct{ io.Writer }
+	redirectClientLog = sync.OnceValue(func() error { return etcd.RedirectClientLog(&clientLog) })
+)
+
+// explainFailures installs a failureExplainer if the etcdctl command in args needs a connection to etcd. After stop,
+// the explainer explains nothing more.
+func explainFailures(args []string, serverName string, stderr io.Writer) (stop func()) {
 	if !needsEtcd(args) {
-		return
+		return func() {}
 	}
 	e := &failureExplainer{stderr: stderr, check: sync.OnceValue(func() connectionCheck { return checkEndpoints(args, serverName) })}
 
-	if err := etcd.RedirectClientLog(e); err != nil {
+	clientLog.Writer = e
+	if err := redirectClientLog(); err != nil {
 		fmt.Fprintf(stderr, "%sfailed connections will not be explained: %s\n", cli.WarningPrefix, err)
-		return
+		return func() {}
 	}
 
-	time.AfterFunc(endpointCheckDelay, func() {
+	timer := time.AfterFunc(endpointCheckDelay, func() {
 		if check := e.check(); check.allFailed {
 			e.explain(check.failures...)
 		}
 	})
+	return func() {
+		timer.Stop()
+		e.explained.Do(func() {}) // The check may already be running.
+	}
 }
 
 // Write copies a log line to stderr. If the line reports a failed login or a timeout, Write prints the

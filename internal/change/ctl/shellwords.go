@@ -7,6 +7,12 @@ import (
 	"strings"
 )
 
+// These limits bound the memory for one command, which takes many times its length.
+const (
+	maxCommandBytes = 8 << 20
+	maxCommandWords = 100_000
+)
+
 // wordSplitter splits a command into words.
 type wordSplitter struct {
 	rest   string // input that has not been consumed yet
@@ -20,10 +26,15 @@ type wordSplitter struct {
 // break is part of the word. Nothing is expanded, and words need not be valid UTF-8. On error, length is the
 // offset of the invalid construct.
 func SplitWords(text string) (words []string, length int, err error) {
+	isCut := len(text) > maxCommandBytes
+	text = text[:min(len(text), maxCommandBytes)]
+
 	s := wordSplitter{rest: text}
 	for s.rest != "" && !s.skip("\n", "\r\n") {
 		start := len(text) - len(s.rest)
 		switch {
+		case len(s.words) > maxCommandWords:
+			err = fmt.Errorf("the command has more than %d words", maxCommandWords)
 		case s.skip(" ", "\t"):
 			s.endWord()
 		case !s.inWord && s.skip("#"):
@@ -41,6 +52,9 @@ func SplitWords(text string) (words []string, length int, err error) {
 		default:
 			s.skip(`\`) // a backslash escapes the next byte
 			s.takeByte()
+		}
+		if isCut && s.rest == "" {
+			err = fmt.Errorf("the command is longer than %d MiB, or a quote is unterminated", maxCommandBytes>>20)
 		}
 		if err != nil {
 			return nil, start, err

@@ -57,6 +57,7 @@ type target struct {
 	stderr       io.Writer       // receives warnings; nil suppresses them
 	stdin        io.Reader       // nil if the command must not read it
 	batchCluster *config.Cluster // in a batch, the batch's cluster, which replaces the configured one
+	worker       *worker         // in a batch, the etcdctl process that its lines share
 	loadedConfig *config.File    // the configuration; nil until first use
 
 	localHosts map[string]*host.Host // what --local has found, keyed by cluster name
