@@ -2,6 +2,7 @@ package ctl
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -20,6 +21,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"google.golang.org/grpc"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
@@ -310,5 +312,20 @@ func TestBatchRefusesExcessiveSizes(t *testing.T) {
 	}
 	if _, err = readBatchText(io.MultiReader(f)); err == nil || !strings.Contains(err.Error(), "larger than") {
 		t.Errorf("from a pipe: %v", err)
+	}
+}
+
+func TestLoginMovesRequestsToItsOwnConnection(t *testing.T) {
+	intercept := reuseConnection()
+	for _, own := range []*grpc.ClientConn{{}, {}} {
+		for _, method := range []string{pb.Auth_Authenticate_FullMethodName, pb.KV_Put_FullMethodName} {
+			etcdtest.OK(t, intercept(t.Context(), method, nil, nil, own,
+				func(_ context.Context, _ string, _, _ any, used *grpc.ClientConn, _ ...grpc.CallOption) error {
+					if used != own {
+						t.Errorf("%s was sent with the token of an earlier line", method)
+					}
+					return nil
+				}))
+		}
 	}
 }

@@ -12,8 +12,6 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
-	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	"go.etcd.io/etcd/client/pkg/v3/logutil"
 	"google.golang.org/grpc"
 )
 
@@ -35,7 +33,6 @@ func serveBatch(mark string, run func(args []string)) error {
 	if os.Stdin, err = os.Open(os.DevNull); err != nil { // A put without a value must not read the next command.
 		return err
 	}
-	logutil.DefaultZapLoggerConfig.Sampling = nil // Its counters take 450 kB, three times for each command.
 	grpcDialOptions = append(grpcDialOptions, grpc.WithChainUnaryInterceptor(reuseConnection()))
 
 	for {
@@ -77,7 +74,7 @@ func reuseConnection() grpc.UnaryClientInterceptor {
 	var opened time.Time
 
 	return func(ctx context.Context, method string, req, reply any, own *grpc.ClientConn, invoke grpc.UnaryInvoker, o ...grpc.CallOption) error {
-		logsIn := method == pb.Auth_Authenticate_FullMethodName // Only the client's own connection sends the new token.
+		logsIn := method == "/etcdserverpb.Auth/Authenticate" // Only the client's own connection sends the new token.
 		if logsIn || time.Since(opened) > maxAge {
 			shared, opened = own, time.Now()
 		}

@@ -17,5 +17,6 @@ func RedirectClientLog(w io.Writer) error {
 	}
 
 	logutil.DefaultZapLoggerConfig.OutputPaths = []string{path}
+	logutil.DefaultZapLoggerConfig.Sampling = nil // Its counters take 450 kB for each logger, and each client has its own.
 	return nil
 }
