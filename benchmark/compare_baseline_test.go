@@ -134,6 +134,16 @@ func TestCompareWithSeveralRuns(t *testing.T) {
 	}
 }
 
+func TestOnlyTwoNamedScenariosDiffer(t *testing.T) {
+	for earlier, differences := range map[string]int{"": 0, "large": 0, "small": 1} {
+		runs := slowerBy(1, 1.01)
+		runs[0].Scenario, runs[1].Scenario = earlier, "large"
+		if c, text := compareWithBaseline(t, runs[:1], runs[1]); len(c.Difference) != differences {
+			t.Errorf("against %q:\n%s", earlier, text)
+		}
+	}
+}
+
 func TestComparisonJSONKeepsItsShape(t *testing.T) {
 	after := slowerBy(1.5)[0]
 	after.Latency.P99, after.Operations = nil, Operations{}

@@ -23,6 +23,9 @@ func settingsDiff(a, b Report) []string {
 	}
 
 	x["engine"], y["engine"] = a.Engine, b.Engine
+	if a.Scenario != "" && b.Scenario != "" { // Naming a load keeps its baseline.
+		x["scenario"], y["scenario"] = a.Scenario, b.Scenario
+	}
 	all := maps.Clone(x)
 	maps.Copy(all, y)
 
