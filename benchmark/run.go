@@ -84,8 +84,13 @@ func execute(ctx context.Context, c Config, e rpc.Engine, selfCheck bool, measur
 	if err := r.connect(r.ctx); err != nil {
 		return Report{}, err
 	}
+	return r.measureAndCleanUp(ctx, measure)
+}
 
-	o.budget.setGuest(c.Fuse.Guest && r.mayHoldKeys(r.ctx))
+// measureAndCleanUp calls measure under the fuse, on a run that is connected.
+func (r *run) measureAndCleanUp(ctx context.Context, measure func(*run) (Report, error)) (Report, error) {
+	o := r.observer
+	o.budget.setGuest(r.c.Fuse.Guest && r.mayHoldKeys(r.ctx))
 	leaveSeat, err := r.holdSeat()
 	if err != nil {
 		return Report{}, err
@@ -103,7 +108,7 @@ func execute(ctx context.Context, c Config, e rpc.Engine, selfCheck bool, measur
 	report.Interrupted = ctx.Err() != nil && report.Schema != ""
 
 	r.c.progress(Progress{Phase: "clean up", P99: math.NaN(), Left: -1})
-	timeout := c.CleanupTimeout
+	timeout := r.c.CleanupTimeout
 	if err != nil {
 		timeout /= 10 // exit quickly after an interrupt or a cluster failure
 	}

@@ -58,7 +58,7 @@ func (b *batch) run(ctx context.Context, stdout, stderr io.Writer) error {
 	}
 
 	var shared worker
-	defer shared.stop()
+	defer func() { _ = shared.stop() }() // Each line already has its exit code.
 
 	failed, left := 0, file.count
 	for l := range file.lines { // read has found no error in them.

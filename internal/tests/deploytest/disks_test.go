@@ -64,7 +64,7 @@ type host struct {
 	evicts float64
 	// inodes is their usage on every disk, if it changes.
 	inodes usage
-	disks   map[string]usage
+	disks  map[string]usage
 }
 
 // diskSamples returns node_exporter's series for a file system, by name.

@@ -54,15 +54,15 @@ func TestChartAddsAPIServerRulesIfQuotaIsSet(t *testing.T) {
 func TestChartManagedPresetRejectsUnsupportedValues(t *testing.T) {
 	suite.Kubernetes(t)
 	for value, want := range map[string]string{
-		"apiServer.quota=":                "needs apiServer.quota",
-		"apiServer.quota=8GB":             "quota",
-		"apiServer.quota=8":               "quota",
-		"apiServer.quota=8KiB":            "less than 1MiB",
-		"prometheusOperator.enabled=auto": "there would be no alerts",
-		"backup.enabled=true":             "backup",
-		"operator.enabled=true":           "operator.enabled needs the exporter",
-		"config.alerts.routes.info={console}":   "config needs the exporter",
-		"clusterName=prod":                "clusterName needs the exporter",
+		"apiServer.quota=":                    "needs apiServer.quota",
+		"apiServer.quota=8GB":                 "quota",
+		"apiServer.quota=8":                   "quota",
+		"apiServer.quota=8KiB":                "less than 1MiB",
+		"prometheusOperator.enabled=auto":     "there would be no alerts",
+		"backup.enabled=true":                 "backup",
+		"operator.enabled=true":               "operator.enabled needs the exporter",
+		"config.alerts.routes.info={console}": "config needs the exporter",
+		"clusterName=prod":                    "clusterName needs the exporter",
 	} {
 		if _, err := templated(t, "", managedValues, value); err == nil || !regexp.MustCompile(`(?s)Error:.*`+want).MatchString(err.Error()) {
 			t.Errorf("%s: %v, want %q", value, err, want)

@@ -24,7 +24,7 @@ var someTexts = []any{
 	"a.example.com:9090", "https://u:p@a.example.com", "ops@example.com", "/a", "/a/", "/registry/a", `{job="a"}`, `up{job="a"}`, "token:a",
 	`a=~"\."`, `a=~"\\."`, `a="b" c="d"`, `{"a.b"="c",}`, "{}", "http://a:1/metrics",
 	"10.0.0.1:2379", "[::1]:2379", "https://10.0.0.1:65536", "tcp://a:1", "a:1,b:1", "1m", "22:00-5:30", ":2379", "unix:a", "::1", "http://[::1]:1/metrics", "http://127.0.0.1:1?a",
-	 strings.Repeat("a", 129),
+	strings.Repeat("a", 129),
 }
 
 var someDurations = []any{

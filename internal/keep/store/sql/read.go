@@ -42,6 +42,19 @@ func (h *History) Open(ctx context.Context) error {
 	return nil
 }
 
+// seriesOf returns a cluster's series, beginning with its own, and the member of each. It fills in their labels.
+func (h *History) seriesOf(ctx context.Context, name string, labels map[cluster.ID]string) (ids []int64, members map[int64]cluster.ID, err error) {
+	members = map[int64]cluster.ID{}
+	var id, member int64
+	var label string
+	const query = `SELECT id, member, label FROM etcd_series WHERE cluster = $1 ORDER BY member = 0 DESC, id DESC LIMIT $2`
+	err = forEachRow(ctx, h.db, query, []any{sanitize(name), maxSeries}, []any{&id, &member, &label}, func() error {
+		ids, members[id], labels[cluster.ID(member)] = append(ids, id), cluster.ID(member), label
+		return nil
+	})
+	return ids, members, err
+}
+
 // Past implements store.Archive.
 func (h *History) Past(ctx context.Context, s store.Span) (store.Past, error) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
@@ -52,15 +65,7 @@ func (h *History) Past(ctx context.Context, s store.Span) (store.Past, error) {
 	}
 
 	past := store.Past{Source: e.name(), Only: s.Only, Labels: map[cluster.ID]string{}, Until: s.From}
-	members := map[int64]cluster.ID{}
-	var ids []int64
-	var id, member int64
-	var label string
-	const query = `SELECT id, member, label FROM etcd_series WHERE cluster = $1 ORDER BY member = 0 DESC, id DESC LIMIT $2`
-	err := forEachRow(ctx, h.db, query, []any{sanitize(s.Cluster), maxSeries}, []any{&id, &member, &label}, func() error {
-		ids, members[id], past.Labels[cluster.ID(member)] = append(ids, id), cluster.ID(member), label
-		return nil
-	})
+	ids, members, err := h.seriesOf(ctx, s.Cluster, past.Labels)
 	if err != nil {
 		return store.Past{}, err
 	}
