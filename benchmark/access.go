@@ -63,7 +63,7 @@ func (d *driver) checkAccess(ctx context.Context, k keyspace, needsRead bool) er
 func (d *driver) mayHoldKeys(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, accessTimeout)
 	defer cancel()
-	c, err := d.newCaller(ctx, 0)
+	c, err := d.newCaller(ctx, 0, accessTimeout)
 	if err != nil {
 		return true
 	}

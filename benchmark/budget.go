@@ -215,7 +215,10 @@ func (b *quotaBudget) ceilingOf(d database) (bytes float64, rule string) {
 		bytes, rule = half, "the cluster may hold other keys, so a run takes only half of the free quota unless you set --fuse-quota-share"
 	}
 	if shared := d.size + b.share*(d.quota-d.size); shared < bytes {
-		bytes, rule = shared, "whatever --fuse-quota-share allows, the latest writes must leave room for other runs: lower --rate, --clients or --value-size"
+		bytes, rule = shared, "unless --fuse-quota-share is 0, the latest writes must leave room for other runs: lower --rate, --clients or --value-size"
+		if b.share < firstSeatShare {
+			rule += ", or wait: another benchmark is running, or was killed in the last minute"
+		}
 	}
 	return bytes, rule
 }

@@ -46,7 +46,7 @@ func (d *driver) clean(ctx context.Context, k keyspace, timeout time.Duration) e
 }
 
 func (d *driver) cleanOnce(ctx context.Context, k keyspace, startIndex int) error {
-	c, err := d.newCaller(ctx, startIndex)
+	c, err := d.newCaller(ctx, startIndex, d.c.Timeout)
 	if err != nil {
 		return err
 	}
@@ -147,14 +147,14 @@ type caller struct {
 // newCaller tries the endpoints in turn, starting at startIndex, and connects to the first reachable
 // one. Retries should vary startIndex, because an endpoint may accept connections without answering
 // requests.
-func (d *driver) newCaller(ctx context.Context, startIndex int) (*caller, error) {
+func (d *driver) newCaller(ctx context.Context, startIndex int, timeout time.Duration) (*caller, error) {
 	endpoints := d.observer.endpoints(d.c.EndpointMode)
 	if len(endpoints) == 0 {
 		endpoints = d.observer.endpoints(AllEndpoints)
 	}
 	var errs []error
 	for i := range endpoints {
-		c, err := d.dialCaller(ctx, d.engine, endpoints[(startIndex+i)%len(endpoints)], d.c.Timeout)
+		c, err := d.dialCaller(ctx, d.engine, endpoints[(startIndex+i)%len(endpoints)], timeout)
 		if err == nil {
 			return c, nil
 		}

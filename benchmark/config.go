@@ -133,18 +133,17 @@ func Default() Config {
 
 // Limits of a run.
 const (
-	maxConnections   = 10_000
-	maxWatchers      = 10_000
-	maxInFlight      = 100_000
-	maxBytesInFlight = 512 << 20
-	maxRate          = 1e7
-	minDigits        = 6 // minimum width of the number in a key
-	runIDLength      = 6
+	maxRate     = 1e7
+	minDigits   = 6 // minimum width of the number in a key
+	runIDLength = 6
 )
 
 // Validate checks the configuration and returns all problems joined into one error. Each problem
 // names the invalid setting.
-func (c Config) Validate() error {
+func (c Config) Validate() error { return errors.Join(c.ValidateSettings(), c.checkSize()) }
+
+// ValidateSettings is Validate without the limits on a run's size.
+func (c Config) ValidateSettings() error {
 	var errs []error
 	require := func(ok bool, format string, args ...any) {
 		if !ok {
@@ -171,12 +170,7 @@ func (c Config) Validate() error {
 	requireOneOf("endpoint mode", c.EndpointMode, AllEndpoints, LeaderOnly, Followers)
 
 	require(c.Connections > 0 && c.Clients > 0, "connections and clients: both must be positive, got %d and %d", c.Connections, c.Clients)
-	require(c.Connections <= maxConnections, "connections: %d exceeds the limit of %d", c.Connections, maxConnections)
-	require(c.Connections <= maxInFlight && c.Clients <= maxInFlight && int64(c.Connections)*int64(c.Clients) <= maxInFlight,
-		"connections and clients: their product must not exceed %d concurrent calls", maxInFlight)
 	require(c.ValueSize >= 0 && c.ValueSize <= 10<<20, "value size: %d is not between 0 and 10 MiB", c.ValueSize)
-	require(c.BytesInFlight() <= maxBytesInFlight, "value size: the keys and values in flight would take %s, but the limit is %s; "+
-		"lower it, or the connections, clients, range size, txn ops or watchers", formatMiB(c.BytesInFlight()), formatMiB(maxBytesInFlight))
 
 	require((c.Ops > 0) != (c.Duration > 0), "ops and duration: set exactly one of them")
 	require(c.Ops >= 0 && c.Duration >= 0, "ops and duration: must not be negative")
@@ -191,7 +185,7 @@ func (c Config) Validate() error {
 	require(c.KeySpace >= 0, "key space: must not be negative")
 	require(c.RangeSize > 0, "range size: must be positive")
 	require(c.TxnOps > 0 && c.TxnOps <= 128, "txn ops: %d is not between 1 and 128 (etcd's limit)", c.TxnOps)
-	require(c.Watchers > 0 && c.Watchers <= maxWatchers, "watchers: %d is not between 1 and %d", c.Watchers, maxWatchers)
+	require(c.Watchers > 0, "watchers: must be positive")
 
 	require(c.Type != Watch || c.ValueSize >= opNumberSize, "value size: the watch benchmark needs at least %d bytes", opNumberSize)
 	require(c.Type != Ranges || c.RangeSize <= c.keyCount(), "range size: %d exceeds the key space of %d keys", c.RangeSize, c.keyCount())
@@ -207,20 +201,6 @@ func (c Config) Validate() error {
 	requireFraction("slo error rate", c.SLO.ErrorRate)
 
 	return errors.Join(errs...)
-}
-
-// BytesInFlight returns the size of the keys and values that the run holds in memory if all its clients are busy.
-func (c Config) BytesInFlight() float64 {
-	keys := float64(c.Connections) * float64(c.Clients) // Floats do not overflow.
-	switch {
-	case c.Type == Txns:
-		keys *= float64(c.TxnOps)
-	case c.Type == Ranges && !c.CountOnly:
-		keys *= float64(c.RangeSize)
-	case c.Type == Watch:
-		keys += float64(c.Watchers)
-	}
-	return keys * (float64(c.KeySize) + float64(c.ValueSize))
 }
 
 // checkKeys validates c.KeyPrefix, and checks that c.KeySize leaves room for the prefix, the run ID

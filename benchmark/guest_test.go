@@ -1,11 +1,13 @@
 package benchmark
 
 import (
+	"context"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc/h2"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
@@ -96,4 +98,33 @@ func TestRunLeavesHalfOfTheFreeQuotaToOtherKeys(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestSeatSurvivesFailedRenewalAndMovesUp(t *testing.T) {
+	suite.Integration(t)
+	c := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
+	cfg := filling(t, c, 1)
+	_, err := execute(t.Context(), cfg, h2.Engine{}, false, func(r *run) (Report, error) {
+		var s seat
+		etcdtest.OK(t, s.take(t.Context(), r.driver))
+
+		ended, cancel := context.WithCancel(t.Context())
+		cancel()
+		if err := s.take(ended, r.driver); err == nil {
+			t.Error("the renewal did not fail")
+		}
+		etcdtest.OK(t, s.take(t.Context(), r.driver))
+		if s.number != 2 {
+			t.Errorf("beside one run, after a failed renewal: seat %d", s.number)
+		}
+
+		_, err := c.Client(t).Revoke(t.Context(), seatLeaseBase+1)
+		etcdtest.OK(t, err)
+		etcdtest.OK(t, s.take(t.Context(), r.driver))
+		if s.number != 1 {
+			t.Errorf("alone: seat %d", s.number)
+		}
+		return Report{}, nil
+	})
+	etcdtest.OK(t, err)
 }

@@ -21,6 +21,7 @@ const (
 	seatLeaseBase = 0x62656e6368 << 16 // "bench"
 	seatTTL       = time.Minute
 	seatCount     = 100
+	seatTimeout   = 10 * time.Second // of each call, because --timeout is meant for the measured ones
 )
 
 // seat is a run's place among the concurrent runs.
@@ -29,21 +30,24 @@ type seat struct {
 	taken  time.Time // zero while the lease is not held
 }
 
+const firstSeatShare = 0.5
+
 // share returns the seat's fraction of the free quota. The shares 1/2, 1/6, 1/12 and so on add up to less
 // than 1, so no run has to give way to a newcomer.
-func (s *seat) share() float64 { return 1 / float64(s.number*(s.number+1)) }
+func (s *seat) share() float64 { return 2 * firstSeatShare / float64(s.number*(s.number+1)) }
 
-// take takes the first free seat, starting at its own number. It also renews a seat, because the engines have
-// no streams for a keep-alive.
+// take takes the first free seat. It also renews a seat, because the engines have no streams for a keep-alive.
 func (s *seat) take(ctx context.Context, d *driver) error {
-	s.leave(ctx, d)
-	c, err := d.newCaller(ctx, 0)
+	if err := s.leave(ctx, d); err != nil {
+		return err // The run keeps the seat that it may still hold.
+	}
+	c, err := d.newCaller(ctx, 0, seatTimeout)
 	if err != nil {
 		return err
 	}
 	defer c.close()
 
-	for number := s.number; number <= seatCount; number++ {
+	for number := int64(1); number <= seatCount; number++ {
 		_, err := c.do(rpc.LeaseGrant, &pb.LeaseGrantRequest{ID: seatLeaseBase + number, TTL: int64(seatTTL.Seconds())})
 		if err == nil {
 			*s = seat{number: number, taken: time.Now()}
@@ -56,19 +60,23 @@ func (s *seat) take(ctx context.Context, d *driver) error {
 	return errors.New("too many are running")
 }
 
-// leave frees the seat. If that fails, the lease expires.
-func (s *seat) leave(ctx context.Context, d *driver) {
+// leave frees the seat.
+func (s *seat) leave(ctx context.Context, d *driver) error {
 	if time.Since(s.taken) >= seatTTL {
-		return // The seat may be another run's by now.
+		return nil // The seat may be another run's by now.
+	}
+	c, err := d.newCaller(ctx, 0, seatTimeout)
+	if err != nil {
+		return err
+	}
+	defer c.close()
+
+	_, err = c.do(rpc.LeaseRevoke, &pb.LeaseRevokeRequest{ID: seatLeaseBase + s.number})
+	if err != nil && c.call.Code != codes.NotFound {
+		return err
 	}
 	s.taken = time.Time{}
-
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
-	defer cancel()
-	if c, err := d.newCaller(ctx, 0); err == nil {
-		_, _ = c.do(rpc.LeaseRevoke, &pb.LeaseRevokeRequest{ID: seatLeaseBase + s.number})
-		c.close()
-	}
+	return nil
 }
 
 // holdSeat takes a seat, and renews it until release is called.
@@ -77,7 +85,7 @@ func (d *driver) holdSeat() (release func(context.Context), err error) {
 		return func(context.Context) {}, nil
 	}
 
-	s := &seat{number: 1}
+	s := &seat{}
 	if err := s.take(d.ctx, d); err != nil {
 		return nil, fmt.Errorf("cannot take a lease to share the quota with other benchmarks (--fuse-quota-share): %w", err)
 	}
@@ -85,7 +93,7 @@ func (d *driver) holdSeat() (release func(context.Context), err error) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(d.ctx)) // The cleanup writes too.
 	var renewing sync.WaitGroup
 	renewing.Go(func() {
-		for background.Sleep(ctx, seatTTL/2) {
+		for background.Sleep(ctx, seatTTL/3) {
 			if err := s.take(ctx, d); err != nil && ctx.Err() == nil {
 				d.c.Logger.Warn("cannot renew the lease that shares the quota with other benchmarks", "err", err)
 			}
@@ -94,6 +102,9 @@ func (d *driver) holdSeat() (release func(context.Context), err error) {
 	return func(ctx context.Context) {
 		cancel()
 		renewing.Wait()
-		s.leave(ctx, d)
+
+		ctx, stop := context.WithTimeout(ctx, time.Second)
+		defer stop()
+		_ = s.leave(ctx, d) // If that fails, the lease expires.
 	}, nil
 }

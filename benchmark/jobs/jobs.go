@@ -32,12 +32,13 @@ type Plan struct {
 	Gateway benchmark.Gateway
 }
 
-// Validate checks the plan's benchmark settings. It returns nil if the schedule is disabled.
+// Validate checks the plan's benchmark settings. It returns nil if the schedule is disabled. A benchmark that
+// is too large fails only its own runs, and does not stop the monitoring.
 func (p Plan) Validate() error {
 	if p.Interval <= 0 {
 		return nil
 	}
-	if err := p.Config.Validate(); err != nil {
+	if err := p.Config.ValidateSettings(); err != nil {
 		return fmt.Errorf("scheduled benchmark: %w", err)
 	}
 	return nil

@@ -113,6 +113,17 @@ func TestScheduledBenchmarkRunsAgainstRealEtcd(t *testing.T) {
 	}
 }
 
+func TestOversizedScheduleFailsOnlyItsRuns(t *testing.T) {
+	plan := Plan{Interval: time.Hour, Config: benchmark.Default()}
+	plan.Config.Connections = 100_000
+	if err := plan.Validate(); err != nil {
+		t.Errorf("the exporter would not start: %v", err)
+	}
+	if plan.Config.Validate() == nil {
+		t.Error("the run would start")
+	}
+}
+
 func TestScheduledRunShowsItsOutcome(t *testing.T) {
 	for outcome, c := range map[benchmark.Outcome]struct {
 		report benchmark.Report

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -132,11 +133,51 @@ func TestLongHistoryReadsTakeTurnsAndBlockNothingElse(t *testing.T) {
 	}
 	for _, path := range []string{
 		longHistory + "&source=memory", "/api/v1/metrics/history?cluster=lab", "/api/v1/availability?cluster=lab", "/api/v1/events", "/clusters/lab/history",
+		"/api/v1/metrics/history?cluster=lab&duration=23h&step=30s&metric=member_up",
 	} {
 		if w := ask(ctx, path); w.Code != http.StatusOK {
 			t.Errorf("%s: status %d: %s", path, w.Code, strings.TrimSpace(w.Body.String()))
 		}
 	}
+}
+
+// hangingArchive answers no read until its caller gives up.
+type hangingArchive struct{ archived }
+
+func (hangingArchive) Past(ctx context.Context, _ store.Span) (store.Past, error) {
+	return store.Past{}, hang(ctx)
+}
+
+func (hangingArchive) Periods(ctx context.Context, _ store.Span) ([]cluster.Period, bool, error) {
+	return nil, false, hang(ctx)
+}
+
+func hang(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, 20*time.Second) // as the real archives do
+	defer cancel()
+	<-ctx.Done()
+	return ctx.Err()
+}
+
+func TestEveryViewerGetsChartsWhileStorageHangs(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		o := options(t, &stub{views: []fleet.View{named("lab")}})
+		o.Archive = hangingArchive{}
+		h, start := forEverybody(newAPI(o)), time.Now()
+
+		var viewers sync.WaitGroup
+		for range 3 * shortReads {
+			viewers.Go(func() {
+				w := httptest.NewRecorder()
+				h.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/clusters/lab/history", nil))
+				if w.Code != http.StatusOK || !strings.Contains(w.Body.String(), `"partial":true`) || time.Since(start) > defaultTimeout {
+					t.Errorf("status %d after %s: %.100s", w.Code, time.Since(start), w.Body)
+				}
+			})
+		}
+		viewers.Wait()
+	})
 }
 
 // turnCounter records how many turns are held while a response is written.

@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"math/bits"
 	"net/http"
 	"time"
 
@@ -9,8 +10,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
-// maxShortSteps is the largest number of steps for which a read of the archive counts as short.
+// A read of the archive counts as short up to this number of steps, or three times as many for a single metric.
 const maxShortSteps = 2000
+
+// shortReads is enough for the panels of a dashboard on a distant storage.
+const shortReads = 8
 
 var errNoTurn = newProblem(http.StatusServiceUnavailable, "", "too many requests are reading the history").withRetryAfter(5 * time.Second)
 
@@ -25,7 +29,10 @@ type historyTurns struct {
 // newHistoryTurns returns turns that leave a request half of its timeout for the read itself.
 func newHistoryTurns(timeout time.Duration) *historyTurns {
 	slots := func(n int) chan struct{} { return make(chan struct{}, n) }
-	return &historyTurns{patience: timeout / 2, memory: slots(2), short: slots(2), long: slots(1), records: slots(2), periods: slots(2)}
+	return &historyTurns{
+		patience: timeout / 2, memory: slots(2), long: slots(1),
+		short: slots(shortReads), records: slots(shortReads), periods: slots(shortReads),
+	}
 }
 
 // await waits for one of the slots. The caller must end the turn.
@@ -40,10 +47,15 @@ func (t *historyTurns) await(ctx context.Context, slots chan struct{}) (end func
 
 // awaitMetrics waits until metrics may be read and encoded.
 func (t *historyTurns) awaitMetrics(ctx context.Context, archived bool, s store.Span) (end func(), err error) {
+	limit := time.Duration(maxShortSteps)
+	if bits.OnesCount32(uint32(s.Only)) == 1 {
+		limit *= 3
+	}
+
 	switch {
 	case !archived:
 		return t.await(ctx, t.memory)
-	case s.Step > 0 && s.To.Sub(s.From)/s.Step > maxShortSteps:
+	case s.Step > 0 && s.To.Sub(s.From)/s.Step > limit:
 		return t.await(ctx, t.long)
 	}
 	return t.await(ctx, t.short)

@@ -2179,31 +2179,31 @@ groups:
     rules:
       - record: etcd_monitor:benchmark_job_age_limit_seconds
         expr: |-
-          2 * (max by («cluster:», benchmark, job«keep:, LABEL») (
+          2 * (max by («cluster:», benchmark, benchmark_scenario, job«keep:, LABEL») (
             label_replace(etcd_monitor_benchmark_expected_interval_seconds, "benchmark", "$1", "type", "(.*)")
           ) > 0)
       - record: etcd_monitor:benchmark_job_age_seconds
         expr: |-
-          time() - max by («cluster:», benchmark, job«keep:, LABEL») (
+          time() - max by («cluster:», benchmark, benchmark_scenario, job«keep:, LABEL») (
             label_replace(etcd_monitor_benchmark_last_run_timestamp_seconds, "benchmark", "$1", "type", "(.*)")
           )
       - record: etcd_monitor:benchmark_job_slo_missed
         expr: |-
-          max by («cluster:», benchmark, job, slo«keep:, LABEL») (
+          max by («cluster:», benchmark, benchmark_scenario, job, slo«keep:, LABEL») (
             label_replace(etcd_monitor_benchmark_slo_met, "benchmark", "$1", "type", "(.*)")
-          ) == 0 and on («cluster:», benchmark, job«keep:, LABEL») (
+          ) == 0 and on («cluster:», benchmark, benchmark_scenario, job«keep:, LABEL») (
             etcd_monitor:benchmark_job_age_seconds
-            < on («cluster:», benchmark, job«keep:, LABEL») (etcd_monitor:benchmark_job_age_limit_seconds or etcd_monitor:benchmark_job_age_seconds * 0 + 86400)
+            < on («cluster:», benchmark, benchmark_scenario, job«keep:, LABEL») (etcd_monitor:benchmark_job_age_limit_seconds or etcd_monitor:benchmark_job_age_seconds * 0 + 86400)
           )
       - alert: EtcdBenchmarkSLOViolated
         expr: |-
-          max by («cluster:», benchmark, slo«keep:, LABEL») (etcd_monitor:benchmark_job_slo_missed)
+          max by («cluster:», benchmark, benchmark_scenario, slo«keep:, LABEL») (etcd_monitor:benchmark_job_slo_missed)
         labels: {severity: warning, origin: exporter, kind: benchmark_slo_violated, type: benchmark}
         annotations:
-          summary: 'A {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.«cluster:» }} missed its {{ $labels.slo }} objective.'
+          summary: 'A {{ $labels.benchmark }} benchmark{{ with $labels.benchmark_scenario }} ({{ . }}){{ end }} of etcd cluster {{ $labels.«cluster:» }} missed its {{ $labels.slo }} objective.'
           description: >-
-            When last measured, a {{ $labels.benchmark }} benchmark against {{ $labels.«cluster:» }} missed the {{ $labels.slo }} objective{{ range printf "max by (job«keep:, LABEL») (etcd_monitor_benchmark_slo_target{«cluster:»=%q«keep:,LABEL=%q»,type=%q,slo=%q} and on (job, slo) etcd_monitor:benchmark_job_slo_missed{«cluster:»=%q«keep:,LABEL=%q»,benchmark=%q})" $labels.«cluster:»«keep: $labels.LABEL» $labels.benchmark $labels.slo $labels.«cluster:»«keep: $labels.LABEL» $labels.benchmark | query }}; the target of job {{ .Labels.job }} is {{ if match "latency" $labels.slo }}{{ .Value | humanizeDuration }} {{- else if eq $labels.slo "error_rate" }}{{ .Value | humanizePercentage }} {{- else }}{{ .Value | printf "%.0f" }} operations per second{{ end }}{{ end }}.
-          resolved: 'A {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.«cluster:» }} missed its {{ $labels.slo }} objective.'
+            When last measured, a {{ $labels.benchmark }} benchmark against {{ $labels.«cluster:» }} missed the {{ $labels.slo }} objective{{ range printf "max by (job«keep:, LABEL») (etcd_monitor_benchmark_slo_target{«cluster:»=%q«keep:,LABEL=%q»,type=%q,slo=%q} and on (benchmark_scenario, job, slo) etcd_monitor:benchmark_job_slo_missed{«cluster:»=%q«keep:,LABEL=%q»,benchmark=%q,benchmark_scenario=%q})" $labels.«cluster:»«keep: $labels.LABEL» $labels.benchmark $labels.slo $labels.«cluster:»«keep: $labels.LABEL» $labels.benchmark $labels.benchmark_scenario | query }}; the target of job {{ .Labels.job }} is {{ if match "latency" $labels.slo }}{{ .Value | humanizeDuration }} {{- else if eq $labels.slo "error_rate" }}{{ .Value | humanizePercentage }} {{- else }}{{ .Value | printf "%.0f" }} operations per second{{ end }}{{ end }}.
+          resolved: 'A {{ $labels.benchmark }} benchmark{{ with $labels.benchmark_scenario }} ({{ . }}){{ end }} of etcd cluster {{ $labels.«cluster:» }} missed its {{ $labels.slo }} objective.'
           command: etcd-monitor render runbook EtcdBenchmarkSLOViolated
           run_on: the exporter's host
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkSLOViolated.md
@@ -2211,22 +2211,22 @@ groups:
           status_url: /
       - alert: EtcdBenchmarkFailing
         expr: |-
-          max by («cluster:», benchmark«keep:, LABEL») (label_replace(
-            (max by («cluster:», type, job«keep:, LABEL») (etcd_monitor_benchmark_last_run_success) == 0)
-            unless on («cluster:», type, job«keep:, LABEL») (
-              max by («cluster:», type, job«keep:, LABEL») (etcd_monitor_benchmark_last_run_timestamp_seconds)
-              - on («cluster:», type, job«keep:, LABEL») max by («cluster:», type, job«keep:, LABEL») (etcd_monitor_benchmark_last_success_timestamp_seconds)
-              < on («cluster:», type, job«keep:, LABEL») 1.5 * max by («cluster:», type, job«keep:, LABEL») (etcd_monitor_benchmark_expected_interval_seconds)
+          max by («cluster:», benchmark, benchmark_scenario«keep:, LABEL») (label_replace(
+            (max by («cluster:», type, benchmark_scenario, job«keep:, LABEL») (etcd_monitor_benchmark_last_run_success) == 0)
+            unless on («cluster:», type, benchmark_scenario, job«keep:, LABEL») (
+              max by («cluster:», type, benchmark_scenario, job«keep:, LABEL») (etcd_monitor_benchmark_last_run_timestamp_seconds)
+              - on («cluster:», type, benchmark_scenario, job«keep:, LABEL») max by («cluster:», type, benchmark_scenario, job«keep:, LABEL») (etcd_monitor_benchmark_last_success_timestamp_seconds)
+              < on («cluster:», type, benchmark_scenario, job«keep:, LABEL») 1.5 * max by («cluster:», type, benchmark_scenario, job«keep:, LABEL») (etcd_monitor_benchmark_expected_interval_seconds)
             ), "benchmark", "$1", "type", "(.*)"
-          ) and on («cluster:», benchmark, job«keep:, LABEL») etcd_monitor:benchmark_job_age_limit_seconds)
+          ) and on («cluster:», benchmark, benchmark_scenario, job«keep:, LABEL») etcd_monitor:benchmark_job_age_limit_seconds)
         for: 5m
         keep_firing_for: 5m
         labels: {severity: warning, origin: exporter, kind: benchmark_failing, type: benchmark}
         annotations:
-          summary: 'A {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.«cluster:» }} is failing.'
+          summary: 'A {{ $labels.benchmark }} benchmark{{ with $labels.benchmark_scenario }} ({{ . }}){{ end }} of etcd cluster {{ $labels.«cluster:» }} is failing.'
           description: >-
-            A job that runs the {{ $labels.benchmark }} benchmark against {{ $labels.«cluster:» }} has no record of a recent success. {{ range printf "max by (job«keep:, LABEL») (etcd_monitor_benchmark_last_run_success{«cluster:»=%q«keep:,LABEL=%q»,type=%q}) == 0" $labels.«cluster:»«keep: $labels.LABEL» $labels.benchmark | query }}The last run of {{ .Labels.job }} failed. {{ end }}See its log for the reason.
-          resolved: 'A {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.«cluster:» }} was failing.'
+            A job that runs the {{ $labels.benchmark }} benchmark against {{ $labels.«cluster:» }} has no record of a recent success. {{ range printf "max by (job«keep:, LABEL») (etcd_monitor_benchmark_last_run_success{«cluster:»=%q«keep:,LABEL=%q»,type=%q,benchmark_scenario=%q}) == 0" $labels.«cluster:»«keep: $labels.LABEL» $labels.benchmark $labels.benchmark_scenario | query }}The last run of {{ .Labels.job }} failed. {{ end }}See its log for the reason.
+          resolved: 'A {{ $labels.benchmark }} benchmark{{ with $labels.benchmark_scenario }} ({{ . }}){{ end }} of etcd cluster {{ $labels.«cluster:» }} was failing.'
           command: curl -sS http://localhost:9091/metrics | grep benchmark_last_
           run_on: the Pushgateway host
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkFailing.md
@@ -2234,16 +2234,16 @@ groups:
           status_url: /
       - alert: EtcdBenchmarkStale
         expr: |-
-          max by («cluster:», benchmark«keep:, LABEL») (
-            etcd_monitor:benchmark_job_age_seconds > on («cluster:», benchmark, job«keep:, LABEL») etcd_monitor:benchmark_job_age_limit_seconds
+          max by («cluster:», benchmark, benchmark_scenario«keep:, LABEL») (
+            etcd_monitor:benchmark_job_age_seconds > on («cluster:», benchmark, benchmark_scenario, job«keep:, LABEL») etcd_monitor:benchmark_job_age_limit_seconds
           )
         for: 5m
         labels: {severity: warning, origin: exporter, kind: benchmark_stale, type: benchmark}
         annotations:
-          summary: 'A {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.«cluster:» }} has stopped running.'
+          summary: 'A {{ $labels.benchmark }} benchmark{{ with $labels.benchmark_scenario }} ({{ . }}){{ end }} of etcd cluster {{ $labels.«cluster:» }} has stopped running.'
           description: >-
-            A job that runs the {{ $labels.benchmark }} benchmark against {{ $labels.«cluster:» }} last ran {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }} ago, more than twice its interval {{- range printf "etcd_monitor:benchmark_job_age_seconds{«cluster:»=%q«keep:,LABEL=%q»,benchmark=%q} > on («cluster:», benchmark, job«keep:, LABEL») etcd_monitor:benchmark_job_age_limit_seconds" $labels.«cluster:»«keep: $labels.LABEL» $labels.benchmark | query }}. {{ .Labels.job }} is overdue{{ end }}.
-          resolved: 'A {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.«cluster:» }} was overdue.'
+            A job that runs the {{ $labels.benchmark }} benchmark against {{ $labels.«cluster:» }} last ran {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }} ago, more than twice its interval {{- range printf "etcd_monitor:benchmark_job_age_seconds{«cluster:»=%q«keep:,LABEL=%q»,benchmark=%q,benchmark_scenario=%q} > on («cluster:», benchmark, benchmark_scenario, job«keep:, LABEL») etcd_monitor:benchmark_job_age_limit_seconds" $labels.«cluster:»«keep: $labels.LABEL» $labels.benchmark $labels.benchmark_scenario | query }}. {{ .Labels.job }} is overdue{{ end }}.
+          resolved: 'A {{ $labels.benchmark }} benchmark{{ with $labels.benchmark_scenario }} ({{ . }}){{ end }} of etcd cluster {{ $labels.«cluster:» }} was overdue.'
           command: kubectl get cronjobs,jobs -A | grep benchmark
           run_on: a machine with kubectl access to the benchmark of {{ $labels.«cluster:» }}
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkStale.md
@@ -2251,11 +2251,11 @@ groups:
           status_url: /
       - alert: EtcdBenchmarkPushFailing
         expr: |-
-          max by («cluster:», benchmark«keep:, LABEL») (
+          max by («cluster:», benchmark, benchmark_scenario«keep:, LABEL») (
             label_replace(
               (
                 push_failure_time_seconds{job=~"etcd-monitor-benchmark.*"}
-                or (push_failure_time_seconds and on (job, type) etcd_monitor_benchmark_last_run_timestamp_seconds)
+                or (push_failure_time_seconds and on (job, type, benchmark_scenario) etcd_monitor_benchmark_last_run_timestamp_seconds)
               ) > push_time_seconds,
               "benchmark", "$1", "type", "(.*)"
             )
@@ -2263,10 +2263,10 @@ groups:
         for: 5m
         labels: {severity: warning, origin: exporter, kind: benchmark_push_failing, type: benchmark}
         annotations:
-          summary: 'The Pushgateway is rejecting results from the {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.«cluster:» }}.'
+          summary: 'The Pushgateway is rejecting results from the {{ $labels.benchmark }} benchmark{{ with $labels.benchmark_scenario }} ({{ . }}){{ end }} of etcd cluster {{ $labels.«cluster:» }}.'
           description: >-
             The Pushgateway rejected the latest results from the {{ $labels.benchmark }} benchmark of {{ $labels.«cluster:» }} at {{ $value | humanizeTimestamp }}. It is still exposing older results.
-          resolved: 'The Pushgateway rejected results from the {{ $labels.benchmark }} benchmark of etcd cluster {{ $labels.«cluster:» }}.'
+          resolved: 'The Pushgateway rejected results from the {{ $labels.benchmark }} benchmark{{ with $labels.benchmark_scenario }} ({{ . }}){{ end }} of etcd cluster {{ $labels.«cluster:» }}.'
           command: curl -sS http://localhost:9091/metrics | grep -E '^push_(failure_)?time_seconds'
           run_on: the Pushgateway host
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkPushFailing.md

@@ -301,6 +301,9 @@ func (p *pages) history(w http.ResponseWriter, r *http.Request) error {
 	return httpserver.Send(w, r, columns)
 }
 
+// maxChartWait is the time for all of a chart's reads from the storage. It ends before the response's write timeout.
+const maxChartWait = 20 * time.Second
+
 // encodeCharts builds the charts in its turn. It reads the points again, so that a request that waits holds none.
 func (p *pages) encodeCharts(ctx context.Context, name string, span window, inMemory bool) ([]byte, error) {
 	var stored *storedEvents
@@ -308,18 +311,24 @@ func (p *pages) encodeCharts(ctx context.Context, name string, span window, inMe
 		stored = p.readEventsPromptly(ctx, name, span, maxChartEvents)
 	}
 
-	end, err := p.AwaitTurn(ctx, !inMemory && p.Archive != nil)
+	storageCtx, giveUpStorage := context.WithTimeout(ctx, maxChartWait)
+	defer giveUpStorage()
+	end, err := p.AwaitTurn(storageCtx, !inMemory && p.Archive != nil)
+	if err != nil { // A failing storage holds its turns. Memory still has a part of the charts.
+		giveUpStorage()
+		end, err = p.AwaitTurn(ctx, false)
+	}
 	if err != nil {
 		return nil, err
 	}
 	defer end()
 
+	points, _ := p.Fleet.History(name, span.From) // none if the cluster has just been removed
+	points, partial := p.withArchived(storageCtx, name, span, points)
 	if !inMemory {
-		stored = p.readEvents(ctx, name, span, maxChartEvents)
+		stored = p.readEvents(storageCtx, name, span, maxChartEvents)
 	}
 	events := p.eventsWithin(name, span, stored)
-	points, _ := p.Fleet.History(name, span.From) // none if the cluster has just been removed
-	points, partial := p.withArchived(ctx, name, span, points)
 
 	view, _ := p.live.lastRoundView(name) // empty if the cluster has just been removed
 	charts := chartDataOf(&view, points, events, span.From, span.To)
