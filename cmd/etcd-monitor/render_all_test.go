@@ -233,7 +233,7 @@ func TestRenderAllWritesNothingIfFlagIsInvalid(t *testing.T) {
 	t.Parallel()
 	for _, mistake := range []string{
 		"--quota=8", "--dashboard-base-url=grafana", "--prometheus.keep-labels=job", "--prometheus.etcd-selector=etcd",
-		"--native-limit.db-quota-ratio-warning=0.99", "--prometheus.helper-alerts=off",
+		"--native-limit.db-quota-ratio-warning=99", "--prometheus.helper-alerts=off",
 	} {
 		dir := t.TempDir()
 		code, _, stderr := runCommand(t, "render", "all", "--out", dir, mistake)

@@ -3,6 +3,7 @@ package config
 import (
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // errorBudgetPageRatio is the fraction of failed requests at which EtcdGRPCErrorBudgetBurn pages.
@@ -37,10 +38,16 @@ func LimitNotes(f *File) []Warning {
 }
 
 // NativeLimitNotes is like [LimitNotes] for someone who renders the native rules. It also names the thresholds
-// that were changed only for the exporter's rules.
+// that were changed only for the exporter's rules, and the defaults that have yielded to their partners.
 func NativeLimitNotes(f *File) []Warning {
 	d := f.c.doc
 	notes := limitNotes{doc: d}
+	for _, w := range d.warnings {
+		if strings.HasPrefix(w.Key, nativeLimitsKey+".") {
+			notes.list = append(notes.list, w)
+		}
+	}
+
 	d.eachChangedThreshold(func(path string, spec thresholdSpec, _ Thresholds) {
 		native := nativeLimitsKey + "." + spec.Name
 		if _, exists := d.settings[native]; exists && !d.isExplicit(native) {

@@ -58,7 +58,7 @@ const maxAppliedSize = 262_000
 
 // maxUndividedSize is the size above which the exporter's rules become two objects. It leaves room for the user's
 // changes.
-const maxUndividedSize = 252_000
+const maxUndividedSize = 256_000
 
 // Render returns a rule file as a PrometheusRule object, or as several if one would be too large for kubectl apply.
 func (m Manifest) Render(files fs.FS, name string, o Options) ([]byte, error) {

@@ -147,7 +147,7 @@ func (p *Point) outages() []outage {
 	var outages []outage
 	collect := func(member cluster.ID, values *Values) {
 		for f, v := range values {
-			if Metrics[f].Worst == Min && v.OK && v.V == 0 {
+			if Metrics[f].Worst == Min && v.Or(1) == 0 {
 				outages = append(outages, outage{member, Metric(f)})
 			}
 		}
