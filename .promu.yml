@@ -2,7 +2,7 @@
 # release`, which sets the same variables. See docs/releasing.md before you use both.
 go:
   # This must match go.mod, which a test checks.
-  version: 1.26
+  version: 1.27
   cgo: false
 repository:
   path: github.com/etcd-monitor/etcd-monitor

@@ -6,7 +6,7 @@
 ARG BUILDPLATFORM=linux
 
 # As in the workflows, the tag follows Go's patch releases.
-FROM --platform=${BUILDPLATFORM} docker.io/library/golang:1.26-trixie AS build
+FROM --platform=${BUILDPLATFORM} docker.io/library/golang:1.27-trixie AS build
 WORKDIR /src
 
 COPY go.mod go.sum ./

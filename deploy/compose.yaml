@@ -68,7 +68,7 @@ services:
     ports: ["127.0.0.1:8080:8080", "127.0.0.1:9093:9093"] # the second is Alertmanager
 
   prometheus:
-    image: prom/prometheus:v3.16.0
+    image: prom/prometheus:v3.17.0
     restart: unless-stopped
     command:
       - --config.file=/etc/prometheus/prometheus.yml

@@ -27,9 +27,13 @@ jobs:
           fetch-depth: 0 # the upgrade tests read earlier charts from the git history
       - uses: actions/setup-go@4a3601121dd01d1626a1e23e37211e3254c1c06c # v6.4.0
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
           cache-dependency-path: "**/go.sum"
+      - uses: actions/setup-node@48b55a011bda9f5d6aeb4c2d9c7362e8dae4041e # v6.4.0
+        with:
+          node-version: "26"
+          package-manager-cache: false
       # The host and node tests need root.
       - run: tools/as-root.sh .ci/run ${{ matrix.part }}
 
@@ -42,9 +46,13 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@4a3601121dd01d1626a1e23e37211e3254c1c06c # v6.4.0
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
           cache-dependency-path: "**/go.sum"
+      - uses: actions/setup-node@48b55a011bda9f5d6aeb4c2d9c7362e8dae4041e # v6.4.0
+        with:
+          node-version: "26"
+          package-manager-cache: false
       - run: make check-generated
       - run: make vet-others
 
@@ -58,7 +66,7 @@ jobs:
           fetch-depth: 0 # the upgrade tests read earlier charts from the git history
       - uses: actions/setup-go@4a3601121dd01d1626a1e23e37211e3254c1c06c # v6.4.0
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
           cache-dependency-path: tools/pinned/kubernetes/go.sum
       - run: tools/as-root.sh make test-packages test-kubernetes
@@ -73,7 +81,7 @@ jobs:
           fetch-depth: 0 # the go install test uses this clone as the module's origin
       - uses: actions/setup-go@4a3601121dd01d1626a1e23e37211e3254c1c06c # v6.4.0
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
       - run: make reproducible
       - run: make docker-test
@@ -91,6 +99,6 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@4a3601121dd01d1626a1e23e37211e3254c1c06c # v6.4.0
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
       - run: make vulncheck

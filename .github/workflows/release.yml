@@ -22,9 +22,13 @@ jobs:
           fetch-depth: 0 # the upgrade tests read earlier charts from the git history
       - uses: actions/setup-go@4a3601121dd01d1626a1e23e37211e3254c1c06c # v6.4.0
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
           cache: false
+      - uses: actions/setup-node@48b55a011bda9f5d6aeb4c2d9c7362e8dae4041e # v6.4.0
+        with:
+          node-version: "26"
+          package-manager-cache: false
       - run: make check-tag
         env:
           TAG: ${{ github.ref_name }}
@@ -41,7 +45,7 @@ jobs:
           fetch-depth: 0 # the go install test uses this clone as the module's origin
       - uses: actions/setup-go@4a3601121dd01d1626a1e23e37211e3254c1c06c # v6.4.0
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
           cache: false
       - run: make reproducible
@@ -66,7 +70,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@4a3601121dd01d1626a1e23e37211e3254c1c06c # v6.4.0
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
           cache: false # a release is built entirely from source
       - run: make release

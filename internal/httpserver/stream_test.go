@@ -94,14 +94,19 @@ func TestStreamEndsIfClientDisconnectsOrStalls(t *testing.T) {
 					}
 				})
 			})
-			resp, err := fresh(t).Get(s.url)
+			ctx, leave := context.WithCancel(t.Context())
+			request, err := http.NewRequestWithContext(ctx, http.MethodGet, s.url, nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			resp, err := fresh(t).Do(request)
 			if err != nil {
 				t.Fatal(err)
 			}
 
 			began, want := time.Now(), defaultWriteTimeout
 			if leaves {
-				resp.Body.Close()
+				leave() // Closing the body would first wait for its end.
 				want = 0
 			}
 			err = <-ended
@@ -109,6 +114,7 @@ func TestStreamEndsIfClientDisconnectsOrStalls(t *testing.T) {
 			if leaves != errors.Is(err, context.Canceled) || err == nil || took != want {
 				t.Errorf("leaves %v: the stream ended after %v with %v", leaves, took, err)
 			}
+			leave()
 			resp.Body.Close()
 		}
 	})

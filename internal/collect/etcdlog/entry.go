@@ -5,11 +5,10 @@ package etcdlog
 
 import (
 	"bytes"
+	"encoding/json/jsontext"
 	"iter"
 	"strconv"
 	"time"
-
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // Level is the severity of an entry.

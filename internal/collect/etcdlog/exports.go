@@ -2,8 +2,7 @@ package etcdlog
 
 import (
 	"bytes"
-
-	"github.com/go-json-experiment/json/jsontext"
+	"encoding/json/jsontext"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 )

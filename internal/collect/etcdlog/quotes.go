@@ -2,9 +2,8 @@ package etcdlog
 
 import (
 	"bytes"
+	"encoding/json/jsontext"
 	"iter"
-
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // entryOffsets yields each offset at which an entry begins with a timestamp or escaped JSON, and whether that

@@ -4,11 +4,10 @@ import (
 	"bufio"
 	"bytes"
 	"cmp"
+	"encoding/json/jsontext"
 	"errors"
 	"io"
 	"time"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"

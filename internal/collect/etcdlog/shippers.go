@@ -2,9 +2,8 @@ package etcdlog
 
 import (
 	"bytes"
+	"encoding/json/jsontext"
 	"strings"
-
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // shipperRecord holds the log line and its source, as found in a log shipper's JSON object. Layouts differ between

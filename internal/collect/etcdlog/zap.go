@@ -2,9 +2,8 @@ package etcdlog
 
 import (
 	"bytes"
+	"encoding/json/jsontext"
 	"time"
-
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // maxFields limits how many fields of an entry are parsed. etcd's longest line has about sixty.

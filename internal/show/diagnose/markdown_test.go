@@ -7,8 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/yuin/goldmark"
-	"github.com/yuin/goldmark/extension"
+	"github.com/yuin/goldmark/v2/extension"
+	"github.com/yuin/goldmark/v2/parser"
+	renderer "github.com/yuin/goldmark/v2/renderer/html"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
@@ -28,7 +29,9 @@ func rendered(t *testing.T, name string) (tags []string, text string) {
 	if err := Write(&source, "markdown", false, r); err != nil {
 		t.Fatal(err)
 	}
-	if err := goldmark.New(goldmark.WithExtensions(extension.GFM)).Convert([]byte(source.String()), &page); err != nil {
+	markdown := []byte(source.String())
+	doc := parser.New(parser.WithExtensions(extension.GFMParser)).Parse(markdown)
+	if err := renderer.New(renderer.WithExtensions(extension.GFMHTMLRenderer)).Render(&page, markdown, doc); err != nil {
 		t.Fatal(err)
 	}
 	return tag.FindAllString(page.String(), -1), html.UnescapeString(tag.ReplaceAllString(page.String(), ""))

@@ -55,7 +55,6 @@ var owners = []owner{
 	{library: "github.com/jackc/pgx", packages: "internal/keep/store/sql internal/testsupport/postgrestest", instead: "internal/keep/store"},
 	{library: "modernc.org/sqlite", packages: "internal/keep/store/sql", instead: "internal/keep/store"},
 	{library: "github.com/klauspost/compress", packages: "internal/keep/backup internal/base/compress internal/collect/etcdlog", instead: "backup.FindDatabase or compress.Coding"},
-	{library: "github.com/go-json-experiment/json", packages: "internal/collect/etcdlog", instead: "encoding/json"},
 	{library: "k8s.io", packages: "api/etcd/v1alpha1 internal/run/operator cmd/etcd-monitor-operator", instead: "the configuration that an operator writes"},
 	{library: "github.com/coreos/go-oidc", packages: "internal/httpserver", instead: "internal/httpserver"},
 	{library: "golang.org/x/text", packages: "internal/base/textfile", instead: "internal/base/textfile"},

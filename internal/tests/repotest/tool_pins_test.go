@@ -10,17 +10,19 @@ import (
 // actionlint does not compile with our YAML library.
 var alignedTools = []string{"alertmanager", "kubernetes", "lint", "prometheus", "pushgateway", "versitygw"}
 
-// prometheusModule may be newer in the tools: v0.316.0 needs Go 1.26.7, and the product builds with 1.26.0.
-const prometheusModule = "github.com/prometheus/prometheus"
+// A control plane compiles only with the libraries of its own release, which can be older than the newest client's.
+var kubernetesLibrary = regexp.MustCompile(`^(sigs\.)?k8s\.io/`)
 
 // Go compiles a package again if its version differs, or that of a package which it imports.
 func TestToolsPinSameModuleVersionsAsGoMod(t *testing.T) {
 	ours := requirements(t, "go.mod")
-	delete(ours, prometheusModule)
 
 	for _, tool := range alignedTools {
 		file := "tools/pinned/" + tool + "/go.mod"
 		for path, theirs := range requirements(t, file) {
+			if tool == "kubernetes" && kubernetesLibrary.MatchString(path) {
+				continue
+			}
 			if version, shared := ours[path]; shared && version != theirs {
 				t.Errorf("%s is %s in go.mod and %s in %s, so it is compiled twice: raise the lower one", path, version, theirs, file)
 			}

@@ -1,7 +1,7 @@
 // etcd's own load generator, which ours is compared with.
 module github.com/etcd-monitor/etcd-monitor/tools/pinned/etcdbench
 
-go 1.26.0
+go 1.27.0
 
 tool go.etcd.io/etcd/v3/tools/benchmark
 

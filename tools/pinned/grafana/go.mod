@@ -1,5 +1,5 @@
 module github.com/etcd-monitor/etcd-monitor/tools/pinned/grafana
 
-go 1.26
+go 1.27.0
 
-require github.com/grafana/grafana-foundation-sdk/go v0.0.12
+require github.com/grafana/grafana-foundation-sdk/go v0.0.22

@@ -1,6 +1,6 @@
 module github.com/etcd-monitor/etcd-monitor/tools/pinned/nodeexporter
 
-go 1.26.0
+go 1.27.0
 
 tool github.com/prometheus/node_exporter
 

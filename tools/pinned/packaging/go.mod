@@ -1,6 +1,6 @@
 module github.com/etcd-monitor/etcd-monitor/tools/pinned/packaging
 
-go 1.26.4
+go 1.27.0
 
 tool (
 	github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod

@@ -1,6 +1,6 @@
 module github.com/etcd-monitor/etcd-monitor/tools/pinned/victoriametrics
 
-go 1.26.6
+go 1.27.0
 
 tool (
 	github.com/VictoriaMetrics/VictoriaMetrics/app/victoria-metrics

@@ -5,12 +5,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/yuin/goldmark"
-	"github.com/yuin/goldmark/ast"
-	"github.com/yuin/goldmark/extension"
-	"github.com/yuin/goldmark/parser"
-	"github.com/yuin/goldmark/text"
-	"github.com/yuin/goldmark/util"
+	"github.com/yuin/goldmark/v2/ast"
+	"github.com/yuin/goldmark/v2/extension"
+	"github.com/yuin/goldmark/v2/parser"
+	"github.com/yuin/goldmark/v2/renderer/html"
+	"github.com/yuin/goldmark/v2/text"
+	"github.com/yuin/goldmark/v2/util"
 
 	"github.com/etcd-monitor/etcd-monitor/docs"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/golden"
@@ -20,11 +20,11 @@ import (
 func TestRenderedRunbooksMatchTheirSource(t *testing.T) {
 	var all strings.Builder
 	add := func(name string, markdown []byte) {
-		html, err := renderMarkdown(markdown)
+		rendered, err := renderMarkdown(markdown)
 		if err != nil {
 			t.Fatal(err)
 		}
-		all.WriteString(runbookMark + name + " -->\n" + html)
+		all.WriteString(runbookMark + name + " -->\n" + rendered)
 	}
 
 	add(commandsSection, docs.RunbookCommands())
@@ -46,10 +46,10 @@ func TestRenderedRunbooksMatchTheirSource(t *testing.T) {
 type runbookLinks struct{}
 
 // Transform implements parser.ASTTransformer.
-func (runbookLinks) Transform(doc *ast.Document, _ text.Reader, _ parser.Context) {
+func (runbookLinks) Transform(doc *ast.Document, reader text.Reader, _ parser.Context) {
 	_ = ast.Walk(doc, func(n ast.Node, entering bool) (ast.WalkStatus, error) {
 		if link, ok := n.(*ast.Link); ok && entering {
-			link.Destination = []byte(runbookLink(string(link.Destination)))
+			link.Destination = text.NewSingleLineValue(runbookLink(link.Destination.Value(reader.Source())), text.IdentityDecoder)
 		}
 		return ast.WalkContinue, nil
 	})
@@ -74,14 +74,15 @@ func runbookLink(to string) string {
 
 // renderMarkdown converts bundled Markdown to HTML. Raw HTML in it is omitted.
 func renderMarkdown(page []byte) (string, error) {
-	markdown := goldmark.New(goldmark.WithExtensions(extension.Table), goldmark.WithParserOptions(
+	markdown := parser.New(
+		parser.WithExtensions(extension.TableParser),
 		parser.WithAutoHeadingID(),
-		parser.WithASTTransformers(util.Prioritized(runbookLinks{}, 100)),
-	))
-	var html bytes.Buffer
-	if err := markdown.Convert(page, &html); err != nil {
+		parser.WithASTTransformers(util.Prioritized[parser.ASTTransformer](runbookLinks{}, 100)),
+	)
+	var out bytes.Buffer
+	if err := html.New(html.WithExtensions(extension.TableHTMLRenderer)).Render(&out, page, markdown.Parse(page)); err != nil {
 		return "", err
 	}
 	// tabindex lets keyboard users scroll commands that are wider than the screen.
-	return strings.ReplaceAll(html.String(), "<pre>", `<pre tabindex="0">`), nil
+	return strings.ReplaceAll(out.String(), "<pre>", `<pre tabindex="0">`), nil
 }
