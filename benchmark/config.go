@@ -140,7 +140,7 @@ const (
 
 // Validate checks the configuration and returns all problems joined into one error. Each problem
 // names the invalid setting.
-func (c Config) Validate() error { return errors.Join(c.ValidateSettings(), c.checkSize()) }
+func (c Config) Validate() error { return errors.Join(c.ValidateSettings(), c.CheckSize()) }
 
 // ValidateSettings is Validate without the limits on a run's size.
 func (c Config) ValidateSettings() error {

@@ -28,6 +28,8 @@ func TestValidateRejectsInvalidConfig(t *testing.T) {
 		{"in flight", func(c *Config) { c.Type, c.Watchers, c.ValueSize = Watch, 10_000, 1<<20 }},
 		{"", func(c *Config) { c.Type, c.RangeSize, c.ValueSize, c.CountOnly = Ranges, 10_000, 10_000, true }},
 		{"", func(c *Config) { c.Type, c.ValueSize = Txns, 1<<20 }},
+		{"in flight", func(c *Config) { c.Clients, c.ValueSize, c.Ops = 1000, 1<<20, 1 }},
+		{"in flight", func(c *Config) { c.Type, c.ValueSize, c.Ops, c.Ramp = Ranges, 64<<10, 20, time.Second }},
 		{"", func(c *Config) { c.Type, c.ValueSize, c.Ops = Ranges, 64<<10, 20 }},
 		{"set exactly one of them", func(c *Config) { c.Duration = time.Second }},
 		{"set exactly one of them", func(c *Config) { c.Ops = 0 }},

@@ -100,7 +100,7 @@ func TestRunLeavesHalfOfTheFreeQuotaToOtherKeys(t *testing.T) {
 	}
 }
 
-func TestSeatSurvivesFailedRenewalAndMovesUp(t *testing.T) {
+func TestSeatSurvivesFailedRenewalAndTakesNoOther(t *testing.T) {
 	suite.Integration(t)
 	c := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
 	cfg := filling(t, c, 1)
@@ -118,11 +118,12 @@ func TestSeatSurvivesFailedRenewalAndMovesUp(t *testing.T) {
 			t.Errorf("beside one run, after a failed renewal: seat %d", s.number)
 		}
 
+		// The first seat is free for a moment whenever its run renews it.
 		_, err := c.Client(t).Revoke(t.Context(), seatLeaseBase+1)
 		etcdtest.OK(t, err)
 		etcdtest.OK(t, s.take(t.Context(), r.driver))
-		if s.number != 1 {
-			t.Errorf("alone: seat %d", s.number)
+		if s.number != 2 {
+			t.Errorf("during the other run's renewal: seat %d", s.number)
 		}
 		return Report{}, nil
 	})

@@ -1,6 +1,7 @@
 package benchmark
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,6 +28,7 @@ const (
 // seat is a run's place among the concurrent runs.
 type seat struct {
 	number int64     // from 1
+	first  int64     // the run's first seat; it takes no better one, which its owner may be renewing
 	taken  time.Time // zero while the lease is not held
 }
 
@@ -38,19 +40,19 @@ func (s *seat) share() float64 { return 2 * firstSeatShare / float64(s.number*(s
 
 // take takes the first free seat. It also renews a seat, because the engines have no streams for a keep-alive.
 func (s *seat) take(ctx context.Context, d *driver) error {
-	if err := s.leave(ctx, d); err != nil {
-		return err // The run keeps the seat that it may still hold.
-	}
 	c, err := d.newCaller(ctx, 0, seatTimeout)
 	if err != nil {
 		return err
 	}
 	defer c.close()
+	if err := s.leave(c); err != nil {
+		return err
+	}
 
-	for number := int64(1); number <= seatCount; number++ {
+	for number := max(s.first, 1); number <= seatCount; number++ {
 		_, err := c.do(rpc.LeaseGrant, &pb.LeaseGrantRequest{ID: seatLeaseBase + number, TTL: int64(seatTTL.Seconds())})
 		if err == nil {
-			*s = seat{number: number, taken: time.Now()}
+			*s = seat{number: number, first: cmp.Or(s.first, number), taken: time.Now()}
 			d.observer.budget.setShare(s.share())
 		}
 		if occupied := c.call.Code == codes.FailedPrecondition; !occupied {
@@ -61,22 +63,17 @@ func (s *seat) take(ctx context.Context, d *driver) error {
 }
 
 // leave frees the seat.
-func (s *seat) leave(ctx context.Context, d *driver) error {
+func (s *seat) leave(c *caller) error {
 	if time.Since(s.taken) >= seatTTL {
 		return nil // The seat may be another run's by now.
 	}
-	c, err := d.newCaller(ctx, 0, seatTimeout)
-	if err != nil {
-		return err
-	}
-	defer c.close()
+	s.taken = time.Time{} // Even a call that fails may have freed the seat for another run.
 
-	_, err = c.do(rpc.LeaseRevoke, &pb.LeaseRevokeRequest{ID: seatLeaseBase + s.number})
-	if err != nil && c.call.Code != codes.NotFound {
-		return err
+	_, err := c.do(rpc.LeaseRevoke, &pb.LeaseRevokeRequest{ID: seatLeaseBase + s.number})
+	if c.call.Code == codes.NotFound {
+		return nil
 	}
-	s.taken = time.Time{}
-	return nil
+	return err
 }
 
 // holdSeat takes a seat, and renews it until release is called.
@@ -105,6 +102,9 @@ func (d *driver) holdSeat() (release func(context.Context), err error) {
 
 		ctx, stop := context.WithTimeout(ctx, time.Second)
 		defer stop()
-		_ = s.leave(ctx, d) // If that fails, the lease expires.
+		if c, err := d.newCaller(ctx, 0, seatTimeout); err == nil {
+			defer c.close()
+			_ = s.leave(c) // If that fails, the lease expires.
+		}
 	}, nil
 }

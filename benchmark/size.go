@@ -10,7 +10,8 @@ const (
 	maxBytesInFlight = 512 << 20
 )
 
-func (c Config) checkSize() error {
+// CheckSize returns an error if the run exceeds one of the limits.
+func (c Config) CheckSize() error {
 	switch {
 	case c.Connections > maxConnections:
 		return fmt.Errorf("connections: %d exceeds the limit of %d", c.Connections, maxConnections)
@@ -30,17 +31,16 @@ func (c Config) allClients() float64 { return float64(c.Connections) * float64(c
 
 // BytesInFlight returns the size of the keys and values that the run holds in memory if all its clients are busy.
 func (c Config) BytesInFlight() float64 {
-	calls := c.allClients()
-	if c.Ops > 0 && c.Warmup == 0 {
-		calls = min(calls, float64(c.Ops))
-	}
-
-	keys := calls
+	keys := c.allClients() // Each client has its own copy of the request, even if it never sends it.
 	switch {
 	case c.Type == Txns:
 		keys *= float64(c.TxnOps)
 	case c.Type == Ranges && !c.CountOnly:
-		keys *= float64(c.RangeSize)
+		responses := keys
+		if c.Ops > 0 && c.Warmup == 0 && c.Ramp == 0 {
+			responses = min(responses, float64(c.Ops))
+		}
+		keys = max(keys, responses*float64(c.RangeSize))
 	case c.Type == Watch:
 		keys += float64(c.Watchers)
 	}

@@ -369,6 +369,18 @@ func TestBenchmarkWarnsAboutConfiguredTargetThatItCannotJudge(t *testing.T) {
 	}
 }
 
+func TestServeWarnsAboutOversizedSchedule(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "config.yml")
+	etcdtest.OK(t, os.WriteFile(file, []byte("benchmark: {default: {value_size: 10485760}}\n"), 0o600))
+
+	for flag, warns := range map[string]bool{"--benchmark-enabled": true, "--no-benchmark-enabled": false} {
+		code, out, errs := commandLine(t.Context(), "check config "+flag, file)
+		if code != 0 || strings.Contains(out+errs, "every scheduled run will fail") != warns {
+			t.Errorf("%s: exit code %d: %s%s", flag, code, out, errs)
+		}
+	}
+}
+
 func TestServeWarnsAboutConfiguredTargetThatItsScheduleCannotJudge(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "config.yml")
 	etcdtest.OK(t, os.WriteFile(file, []byte("benchmark: {slo: {enforce: true, read_throughput: 5}}\n"), 0o600))

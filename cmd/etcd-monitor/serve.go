@@ -197,6 +197,10 @@ func (f *serveFlags) noEffectWarnings(c *config.File) []config.Warning {
 		cli.NoEffectRule{When: !c.Export(), Flags: "collector.* !collector.digest !collector.hash* !collector.probes !collector.timeout", Why: "features.prometheus_export is false"},
 	)
 
+	if err := benchmark.FromConfig(c.Benchmark()).CheckSize(); err != nil && c.Benchmark().Enabled {
+		warnings = append(warnings, config.Warning{Key: "benchmark.default", Message: "every scheduled run will fail: " + err.Error()})
+	}
+
 	// The API can start a benchmark of any type, so every target may apply there.
 	if c.Benchmark().Enabled && !c.API().Admin {
 		warnings = append(warnings, unjudgedTargets(c, benchmark.FromConfig(c.Benchmark()))...)

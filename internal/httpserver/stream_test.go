@@ -106,7 +106,7 @@ func TestStreamEndsIfClientDisconnectsOrStalls(t *testing.T) {
 
 			began, want := time.Now(), defaultWriteTimeout
 			if leaves {
-				leave() // Closing the body would first wait for its end.
+				leave() // After Close, net/http would drain the body before it disconnects.
 				want = 0
 			}
 			err = <-ended

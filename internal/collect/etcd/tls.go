@@ -91,9 +91,6 @@ func (t *trust) currentPair() (*tls.Certificate, error) {
 
 // recordUser records the name in a client certificate that is about to replace t.pair. The caller holds mu.
 func (t *trust) recordUser(leaf *x509.Certificate) {
-	if leaf == nil { // GODEBUG can turn its parsing off.
-		return
-	}
 	if t.pair != nil && leaf.Subject.CommonName != t.user {
 		t.userChanged = time.Now()
 	}
