@@ -1,11 +1,13 @@
 package snapshot
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
 	"path/filepath"
 	"runtime/debug"
+	"sync"
 
 	"go.etcd.io/etcd/etcdutl/v3/snapshot"
 
@@ -71,25 +73,32 @@ type Status = snapshot.Status
 
 // ReadStatus reads a whole database, without checking its hash; see [Open]. It needs memory for
 // all keys.
-func ReadStatus(ctx context.Context, database string) (s Status, err error) {
+func ReadStatus(ctx context.Context, database string) (Status, error) {
+	// Recount, because etcdutl's figures can differ from etcd's. It counts the marker written by
+	// --bump-revision as a key, and misses a revision that is recorded only by the last compaction.
+	// The census distrusts the pages, so it need not wait for their check.
+	var counted *census.Census
+	var countErr error
+	var counting sync.WaitGroup
+	counting.Go(func() { counted, countErr = census.Count(database) })
+
+	s, err := etcdutlStatus(ctx, database)
+	counting.Wait()
+	if err := cmp.Or(err, countErr); err != nil {
+		return s, err
+	}
+	s.TotalKey, s.Revision = int(counted.Keys), counted.Revision
+	return s, nil
+}
+
+func etcdutlStatus(ctx context.Context, database string) (s Status, err error) {
 	if err := datadir.CheckPages(ctx, database); err != nil {
 		return s, err
 	}
 
 	defer recoverAsError(&err, "the database is damaged")
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
-	if s, err = snapshot.NewV3(logging.SilentZap()).Status(database); err != nil {
-		return s, err
-	}
-
-	// Recount, because etcdutl's figures can differ from etcd's. It counts the marker written by
-	// --bump-revision as a key, and misses a revision that is recorded only by the last compaction.
-	counted, err := census.Count(database)
-	if err != nil {
-		return s, err
-	}
-	s.TotalKey, s.Revision = int(counted.Keys), counted.Revision
-	return s, nil
+	return snapshot.NewV3(logging.SilentZap()).Status(database)
 }
 
 // recoverAsError turns a panic into an error. If a member's database was already damaged when the snapshot
