@@ -30,8 +30,8 @@ func rendered(t *testing.T, name string) (tags []string, text string) {
 		t.Fatal(err)
 	}
 	markdown := []byte(source.String())
-	doc := parser.New(parser.WithExtensions(extension.GFMParser)).Parse(markdown)
-	if err := renderer.New(renderer.WithExtensions(extension.GFMHTMLRenderer)).Render(&page, markdown, doc); err != nil {
+	doc := parser.New(parser.WithExtensions(extension.NewGFMParser())).Parse(markdown)
+	if err := renderer.New(renderer.WithExtensions(extension.NewGFMHTMLRenderer())).Render(&page, markdown, doc); err != nil {
 		t.Fatal(err)
 	}
 	return tag.FindAllString(page.String(), -1), html.UnescapeString(tag.ReplaceAllString(page.String(), ""))

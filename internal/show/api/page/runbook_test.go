@@ -75,12 +75,12 @@ func runbookLink(to string) string {
 // renderMarkdown converts bundled Markdown to HTML. Raw HTML in it is omitted.
 func renderMarkdown(page []byte) (string, error) {
 	markdown := parser.New(
-		parser.WithExtensions(extension.TableParser),
+		parser.WithExtensions(extension.NewTableParser()),
 		parser.WithAutoHeadingID(),
 		parser.WithASTTransformers(util.Prioritized[parser.ASTTransformer](runbookLinks{}, 100)),
 	)
 	var out bytes.Buffer
-	if err := html.New(html.WithExtensions(extension.TableHTMLRenderer)).Render(&out, page, markdown.Parse(page)); err != nil {
+	if err := html.New(html.WithExtensions(extension.NewTableHTMLRenderer())).Render(&out, page, markdown.Parse(page)); err != nil {
 		return "", err
 	}
 	// tabindex lets keyboard users scroll commands that are wider than the screen.
