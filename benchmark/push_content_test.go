@@ -15,7 +15,6 @@ import (
 	dto "github.com/prometheus/client_model/go"
 	"github.com/prometheus/common/expfmt"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/pushgateway"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/golden"
 )
 
@@ -110,7 +109,7 @@ func TestPushUsesPUTToReplaceAndPOSTToAdd(t *testing.T) {
 
 		r := distinctReport()
 		r.Outcome = test.outcome
-		err := Gateway{Gateway: pushgateway.Gateway{URL: server.URL, Job: DefaultJob, Timeout: time.Minute}}.Push(t.Context(), r, true)
+		err := Gateway{URL: server.URL, Job: DefaultJob, Timeout: time.Minute}.Push(t.Context(), r, true)
 		server.Close()
 		if err != nil || method != test.method || stillMissed != test.stillMissed {
 			t.Errorf("%s: %s, still missed: %t, error: %v", name, method, stillMissed, err)

@@ -214,7 +214,7 @@ func TestPrometheusScrapesResults(t *testing.T) {
 	listen, err := freeport.Addr()
 	etcdtest.OK(t, err)
 	startTool(t, "prometheus", "--config.file="+file, "--storage.tsdb.path="+filepath.Join(dir, "data"), "--web.listen-address="+listen, "--log.level=error")
-	g := Gateway{Gateway: pushgateway.Gateway{URL: "http://" + addr, Job: DefaultJob}, Interval: time.Hour}
+	g := Gateway{URL: "http://" + addr, Job: DefaultJob, Interval: time.Hour}
 	etcdtest.Eventually(t, time.Minute, "the push to succeed", func() bool { return g.Push(t.Context(), sampleReport(), true) == nil })
 	query := func(expr string) string {
 		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+listen+"/api/v1/query?query="+url.QueryEscape(expr), nil)

@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/pushgateway"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
@@ -62,7 +61,7 @@ func pushed(t *testing.T, r Report) map[string]float64 {
 	}))
 	defer server.Close()
 
-	etcdtest.OK(t, Gateway{Gateway: pushgateway.Gateway{URL: server.URL, Job: DefaultJob, Timeout: time.Minute}, Interval: time.Hour}.Push(t.Context(), r, true))
+	etcdtest.OK(t, Gateway{URL: server.URL, Job: DefaultJob, Timeout: time.Minute, Interval: time.Hour}.Push(t.Context(), r, true))
 	return gauges
 }
 

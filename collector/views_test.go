@@ -175,10 +175,11 @@ func (v view) withHistory() view {
 	v.Hash = &fleet.HashReport{At: roundStart, Hashes: hashes, Mismatch: cluster.Diverged(hashes)}
 	v.Rejected = []store.Rejected{{Member: "m3", Field: "dbSize", Count: 2}}
 	never := time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC)
-	v.Backups = &fleet.Backups{OK: true, Proof: true, State: backup.State{
+	v.Backups = &fleet.Backups{
+		OK: true, Proof: true,
 		Count: 3, Last: roundStart.Add(-time.Hour), Size: 48 << 20, CountProven: 2, Proven: roundStart.Add(-25 * time.Hour),
 		LeftOut: []backup.Note{{Reason: backup.NoBackup}, {Reason: backup.OtherName}, {Reason: backup.NoBackup}}, Unread: []backup.Note{{Reason: backup.Archived}},
-	}}
+	}
 	v.Certificates = []cluster.Certificate{
 		{Endpoint: "https://m1:2379", Kind: "server", Subject: "CN=m1", NotAfter: roundStart.Add(24 * time.Hour)},
 		{File: "/etc/etcd/ca.pem", Kind: "ca", Subject: "CN=ca", NotAfter: never},
@@ -208,8 +209,10 @@ func (v view) withAdvertised() view {
 
 // withDigest adds m1's own metrics, one series of each, and a failure of m2.
 func (v view) withDigest() view {
-	d := fleet.Digest{Member: "m1", Endpoint: "http://m1:2379"}
-	d.At = roundStart
+	d := fleet.Digest{
+		Member: "m1", Endpoint: "http://m1:2379",
+		At: roundStart,
+	}
 	for i, f := range digestFamilies {
 		name := strings.TrimPrefix(f.name, "etcd_monitor_member_")
 		labels := map[int][]string{

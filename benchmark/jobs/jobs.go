@@ -233,10 +233,10 @@ func (b *Runner) begin(c config.Cluster, startedBy string, cfg benchmark.Config)
 		return nil, ErrRunning
 	}
 
-	r := &job{Run: Run{
+	r := &job{
 		ID: strconv.FormatUint(rand.Uint64(), 36), Cluster: c.Name, Type: cfg.Type, State: "running", By: startedBy,
-		Started: time.Now().UTC().Truncate(time.Millisecond),
-	}, ended: make(chan struct{})}
+		Started: time.Now().UTC().Truncate(time.Millisecond), ended: make(chan struct{}),
+	}
 	var ctx context.Context
 	ctx, r.cancel = context.WithCancel(b.baseCtx)
 	b.runs = append(b.runs, r)

@@ -111,8 +111,8 @@ func inClusterConfig(serviceAccountDir string) (*rest.Config, error) {
 	}
 	return &rest.Config{
 		Host: "https://" + net.JoinHostPort(host, port), BearerTokenFile: token,
-		TLSClientConfig: rest.TLSClientConfig{CAFile: filepath.Join(serviceAccountDir, "ca.crt")},
-		UserAgent:       "etcd-monitor-operator/" + version.Version,
-		QPS:             100, Burst: 200, // This is enough to read the Secrets for 1,000 objects in ten seconds.
+		CAFile:    filepath.Join(serviceAccountDir, "ca.crt"),
+		UserAgent: "etcd-monitor-operator/" + version.Version,
+		QPS:       100, Burst: 200, // This is enough to read the Secrets for 1,000 objects in ten seconds.
 	}, nil
 }

@@ -33,7 +33,7 @@ func exportOnSimulatedNetwork(t *testing.T, members *fake.Cluster, prefix string
 	settings := app.SettingsOf(file, map[string]bool{"digest": true})
 	settings.Clusters[0].Network, settings.Watch.Probe.Enabled = simulated.Network(t), false
 	exporter, err := app.New(app.Options{
-		Configuration: app.Configuration{Settings: settings, File: file}, API: file.API(), Prefix: prefix, Logger: slog.New(slog.DiscardHandler),
+		Settings: settings, File: file, API: file.API(), Prefix: prefix, Logger: slog.New(slog.DiscardHandler),
 		Web: httpserver.Options{ListenAddresses: []string{"127.0.0.1:9379"}, Listen: simulated.Listener(t)},
 	})
 	etcdtest.OK(t, err)

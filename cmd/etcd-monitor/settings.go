@@ -49,7 +49,7 @@ func addSettings(cmd *kingpin.CmdClause, sections ...string) *settings {
 		if !slices.ContainsFunc(sections, inSection) && (len(sections) > 0 || slices.ContainsFunc(ruleKeys, inSection)) {
 			continue
 		}
-		f := &cli.KeyFlag{Flag: k, TextFlag: cli.TextFlag{IsSwitch: k.IsBool}}
+		f := &cli.KeyFlag{Flag: k, IsSwitch: k.IsBool}
 		clause := cmd.Flag(k.Name, k.Help).Envar(k.EnvVar).IsSetByUser(&f.Given)
 		if k.Default != "" {
 			clause.Default(k.Default)

@@ -16,7 +16,7 @@ type TerminalWriter struct {
 
 // NewTerminalWriter wraps file in a TerminalWriter, even if file is not a terminal.
 func NewTerminalWriter(file *os.File) *TerminalWriter {
-	return &TerminalWriter{VisibleWriter: textfile.VisibleWriter{To: file}, file: file}
+	return &TerminalWriter{To: file, file: file}
 }
 
 // WrapIfTerminal wraps file in a TerminalWriter if it is a terminal. Otherwise it returns file unchanged.

@@ -54,8 +54,8 @@ func KeyReadingOf(m *Member, d Digest) (KeyReading, bool) {
 	}
 
 	return KeyReading{
-		KeyCount: KeyCount{At: d.At, Keys: int64(keys), Revision: int64(revision)},
-		Member:   m.ID, Cluster: m.ClusterID, Started: d.Value(DigestStartTime), Confirmed: m.Read.Confirmed(),
+		At: d.At, Keys: int64(keys), Revision: int64(revision),
+		Member: m.ID, Cluster: m.ClusterID, Started: d.Value(DigestStartTime), Confirmed: m.Read.Confirmed(),
 	}, true
 }
 

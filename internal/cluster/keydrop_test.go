@@ -16,7 +16,7 @@ type keyStep struct {
 
 // keysAt returns a reading of a member whose process has always been running.
 func keysAt(member ID, keys, revision int64) KeyReading {
-	return KeyReading{KeyCount: KeyCount{Keys: keys, Revision: revision}, Member: member, Started: Known(1.0), Confirmed: true}
+	return KeyReading{Keys: keys, Revision: revision, Member: member, Started: Known(1.0), Confirmed: true}
 }
 
 func keysFor(length time.Duration, members ...KeyReading) keyStep { return keyStep{length, members} }
@@ -152,7 +152,7 @@ func TestKeyHistoryCountsRecentlyLostKeys(t *testing.T) {
 func TestKeyReadingsAreConfirmedByMajority(t *testing.T) {
 	const learner = 4
 	read := func(member ID, keys, revision int64) KeyReading {
-		return KeyReading{KeyCount: KeyCount{Keys: keys, Revision: revision}, Member: member}
+		return KeyReading{Keys: keys, Revision: revision, Member: member}
 	}
 
 	for _, c := range []struct {

@@ -71,12 +71,12 @@ var nativeLimitSpecs = append(
 		ThresholdDBQuotaRatioCritical, ThresholdWALFsyncWarning, ThresholdWALFsyncCritical, ThresholdBackendCommit,
 		ThresholdWatchers, ThresholdLeases, ThresholdKeysFallRatio, ThresholdKeysFallMin),
 	thresholdSpec{
-		Threshold: Threshold{Name: LimitPeerRoundTrip, Value: 0.15}, kind: kindSeconds, def: "150ms", check: checkPositive,
+		Name: LimitPeerRoundTrip, Value: 0.15, kind: kindSeconds, def: "150ms", check: checkPositive,
 		doc: "Maximum round-trip time between members. The alert fires if most round trips take longer. " +
 			"The bucket boundaries are " + listBounds(peerBucketBounds) + ".",
 	},
 	thresholdSpec{
-		Threshold: Threshold{Name: LimitRequestDuration, Value: 1}, kind: kindSeconds, def: "1s", check: checkPositive,
+		Name: LimitRequestDuration, Value: 1, kind: kindSeconds, def: "1s", check: checkPositive,
 		doc: "Maximum 99th percentile request latency. The bucket boundaries are those of fsyncs or, " +
 			"if etcd exports extensive metrics, " + listBounds(grpcBucketBounds) + ".",
 	},

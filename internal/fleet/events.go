@@ -60,7 +60,7 @@ var eventTypes = map[store.EventType]struct {
 func newEvent(kind store.EventType, member, message string, attrs ...slog.Attr) event {
 	t := eventTypes[kind]
 	e := event{
-		Event:      store.Event{Type: kind, Severity: t.severity, Member: member, Message: message, Data: make(map[string]any, len(attrs))},
+		Type: kind, Severity: t.severity, Member: member, Message: message, Data: make(map[string]any, len(attrs)),
 		logMessage: t.logMessage, attrs: attrs,
 	}
 	if member != "" {

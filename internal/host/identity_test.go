@@ -25,7 +25,7 @@ func newIdentityScene() *identityScene {
 		s.list(cluster.ID(n), "m"+strconv.Itoa(n), n, n != 1)
 	}
 
-	s.Data = Data{Path: Path{OnHost: "/data"}, HasLog: true, Stored: cluster.Known(Stored{ID: 1, ClusterID: 0xc1, Members: s.verdict.List})}
+	s.Data = Data{OnHost: "/data", HasLog: true, Stored: cluster.Known(Stored{ID: 1, ClusterID: 0xc1, Members: s.verdict.List})}
 	s.configure("m1", 1)
 	return s
 }

@@ -49,7 +49,7 @@ func (m *Member) locatePeer(name, peerURL string) (_ cluster.UnlistedPeer, ok bo
 		loopback = socket.Addr().IsLoopback() && !m.OwnNetwork
 		guess.Port = strconv.Itoa(peer.portNumber() + client.portNumber() - own[0].portNumber())
 	}
-	return cluster.UnlistedPeer{Name: name, Loopback: loopback, Answer: cluster.Answer{Endpoint: guess.String()}}, true
+	return cluster.UnlistedPeer{Name: name, Loopback: loopback, Endpoint: guess.String()}, true
 }
 
 // portNumber returns 0 if the URL has no numeric port.

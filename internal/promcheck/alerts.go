@@ -94,7 +94,7 @@ func (j *judgement) alertsOf(r *rule, c *scrapedCluster, members []labels) (all 
 
 	copies := filter(j.loadedCopies[r], func(one loadedCopy) bool { return j.covers(one, c.markers[0]) })
 	if len(j.loadedCopies[r]) == 0 {
-		copies = []loadedCopy{{loadedRule: loadedRule{Labels: r.Labels}}}
+		copies = []loadedCopy{{Labels: r.Labels}}
 	}
 
 	var seen []labels

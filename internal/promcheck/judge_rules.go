@@ -153,7 +153,7 @@ func (s *ruleSet) matchLoadedRules(loaded []loadedRule) map[*rule][]loadedCopy {
 	}
 	choices := make([]choice, len(loaded))
 	for i, l := range loaded {
-		c := choice{loadedCopy: loadedCopy{loadedRule: l}, closest: []*rule{nil}}
+		c := choice{loadedRule: l, closest: []*rule{nil}}
 		for _, r := range s.rules {
 			switch like := r.similarityTo(l); {
 			case like > c.similarity:

@@ -20,7 +20,7 @@ type allowedSkip struct {
 // readSkips reads the list of allowed skips. If file is empty, every skip is allowed.
 func readSkips(file string) ([]allowedSkip, error) {
 	if file == "" {
-		return []allowedSkip{{selector: selector{directory: "*", tests: "*"}}}, nil
+		return []allowedSkip{{directory: "*", tests: "*"}}, nil
 	}
 	return readTable(file, parseSkip)
 }

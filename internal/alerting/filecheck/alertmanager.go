@@ -50,7 +50,7 @@ type amChecker struct {
 }
 
 func newAMChecker(file string) *amChecker {
-	c := &amChecker{checker: checker{file: file}, dir: filepath.Dir(file), freeForm: map[*yaml.Node]bool{}, types: map[*yaml.Node]valueType{}}
+	c := &amChecker{file: file, dir: filepath.Dir(file), freeForm: map[*yaml.Node]bool{}, types: map[*yaml.Node]valueType{}}
 	c.suspects = &c.checker
 	return c
 }

@@ -18,7 +18,7 @@ import (
 // objects are checked. metric reports whether a given etcd_monitor_* metric, or a series of the
 // bundled rules, exists. The returned error is a config.Problems. A file without problems may have warnings.
 func Rules(file string, metric func(name string) bool) (warnings []error, _ error) {
-	c := &ruleChecker{checker: checker{file: file}, doubts: checker{file: file}, metricExists: metric, recorded: map[string]bool{}}
+	c := &ruleChecker{file: file, doubts: checker{file: file}, metricExists: metric, recorded: map[string]bool{}}
 	c.check(c.parseDocuments())
 	if err := c.err(); err != nil {
 		return nil, err

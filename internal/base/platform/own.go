@@ -18,7 +18,7 @@ func NativeRestore(s Site, backup Backup, guard []string) (_ display.Step, ok bo
 // NativeRecovery is like [Site.Recover], but also takes the database size in bytes, and whose machines are whose.
 // Each script block runs the guard lines before it changes anything.
 func NativeRecovery(s Site, size int64, roles Roles, guard []string) (_ display.Step, ok bool) {
-	return s.expandProcedure(s.Name.platform().Recover, procedureInput{Backup: Backup{Size: size, MemberIDs: roles.IDs()}, roles: roles, guard: guard})
+	return s.expandProcedure(s.Name.platform().Recover, procedureInput{Size: size, MemberIDs: roles.IDs(), roles: roles, guard: guard})
 }
 
 // RecoversRemotely reports whether the platform's own recovery changes all members from one machine.

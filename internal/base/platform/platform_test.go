@@ -107,7 +107,7 @@ func numberedList(s Site, p procedure) string {
 				commands = append(commands, "db="+db, `{ [ ! -e $db/etcd/member/snap/db ] || flock -n $db/etcd/member/snap/db true; }`, `mv $db "$(mktemp -d $db.old.XXXX)"`)
 			case !strings.HasPrefix(command, "{"):
 				command = strings.TrimSuffix(command, ignoreCopyFailure)
-				commands = append(commands, s.expandCommand(command, procedureInput{Backup: Backup{File: "FILE"}})...)
+				commands = append(commands, s.expandCommand(command, procedureInput{File: "FILE"})...)
 			}
 		}
 

@@ -61,7 +61,10 @@ func (b *batch) run(ctx context.Context, stdout, stderr io.Writer) error {
 	defer func() { _ = shared.stop() }() // Each line already has its exit code.
 
 	failed, left := 0, file.count
-	for l := range file.lines { // read has found no error in them.
+	for l, err := range file.lines {
+		if err != nil {
+			return err
+		}
 		left--
 		if ctx.Err() != nil {
 			return cli.Interrupted(ctx, fmt.Errorf("interrupted before line %d", l.Line))

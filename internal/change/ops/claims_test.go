@@ -10,7 +10,7 @@ import (
 func TestPlanTextOmitsClaimsWithoutEvidence(t *testing.T) {
 	withKeys := func(count, mib int64) change {
 		return func(f *Facts) {
-			f.KeyUsage.KeyGroups = []UsageGroup{{Name: "/jobs/", KeyAmount: KeyAmount{Keys: count, Bytes: mib << 20}}}
+			f.KeyUsage.KeyGroups = []UsageGroup{{Name: "/jobs/", Keys: count, Bytes: mib << 20}}
 		}
 	}
 	unknownQuotas := func(f *Facts) { clear(f.Quotas) }

@@ -22,7 +22,7 @@ func downgrading(to string) change {
 // only applies a change of all members to one of them.
 func only(id cluster.ID, c change) change {
 	return func(f *Facts) {
-		one := Facts{Verdict: cluster.Verdict{Members: []cluster.Member{*f.Member(id)}}}
+		one := Facts{Members: []cluster.Member{*f.Member(id)}}
 		c(&one)
 	}
 }

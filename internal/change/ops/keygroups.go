@@ -151,7 +151,7 @@ func (g *keyGrouper) groupOf(prefix string) UsageGroup {
 }
 
 func newUsageGroup(name string, t keyTotals) UsageGroup {
-	return UsageGroup{Name: name, KeyAmount: KeyAmount{Keys: t.keys, Bytes: t.bytes}, Writes: t.writesPerKey()}
+	return UsageGroup{Name: name, Keys: t.keys, Bytes: t.bytes, Writes: t.writesPerKey()}
 }
 
 // subdirectoryOf returns a name up to and including its first slash, or "" if it has none.

@@ -102,7 +102,7 @@ func TestRefusedOrPartialPlanAdvisesWhatToDo(t *testing.T) {
 		{"a learner is skipped", Defragment{}, healthy(4, learner(4)), "defragment m2", "etcdutl defrag"},
 		{"defragmenting while one is down", Defragment{}, healthy(3, down(3)), "refused", "`etcd-monitor ctl member remove m3`"},
 		{"defragmenting the only member", Defragment{}, healthy(1), "refused", "--allow-outage"},
-		{"outside the hours", Defragment{Defragment: config.Defragment{Hours: night}}, healthy(3), "refused", "--hours=''"},
+		{"outside the hours", Defragment{Hours: night}, healthy(3), "refused", "--hours=''"},
 		{"during another defragmentation", CompactHistory{}, healthy(3, defragmenting(2)), "refused: member m2 is being defragmented: wait until", ""},
 		{"compacting under slow watchers", CompactHistory{}, healthy(3, slowWatcher), "refused", "--ignore-watchers"},
 	} {

@@ -18,8 +18,8 @@ func without(id cluster.ID) change {
 }
 
 func TestOnlyNewProblemsCountAsRegressions(t *testing.T) {
-	defragmented := []StepResult{{Step: Step{Action: Defrag, member: 3}}}
-	removed := []StepResult{{Step: Step{Action: RemoveMember, member: 3}}}
+	defragmented := []StepResult{{Action: Defrag, member: 3}}
+	removed := []StepResult{{Action: RemoveMember, member: 3}}
 	well := healthy(3)
 	alarm := func(kind string) change {
 		return func(f *Facts) { f.StrayAlarms = []cluster.Alarm{{Member: 9, Type: kind}} }

@@ -156,7 +156,7 @@ func TestRunStopsWhenAllowedHoursEnd(t *testing.T) {
 	}
 	s := &scripted{facts: healthy(3)}
 	s.before = func(string) error { s.facts.Now = s.facts.Now.Add(time.Hour); return nil }
-	o := Defragment{Defragment: config.Defragment{Hours: hours}}
+	o := Defragment{Hours: hours}
 	r := runner{client: s}
 	_, err = r.run(t.Context(), o, o.Plan(s.facts))
 	if did := strings.Join(s.did, ", "); did != "defragment 2" || err == nil || !strings.Contains(err.Error(), "outside the allowed hours") {
@@ -196,7 +196,7 @@ func TestRunTransfersLeadershipAfterSlowDefrag(t *testing.T) {
 // members again.
 func TestRunSkipsAlreadyDefragmentedMembers(t *testing.T) {
 	s := &scripted{facts: healthy(3)}
-	o := Defragment{Defragment: config.Defragment{MinGain: 64 << 20}}
+	o := Defragment{MinGain: 64 << 20}
 	p := o.Plan(s.facts)
 	for i := range s.facts.Members {
 		s.facts.Members[i].Status.DBSize.V = 201 << 20

@@ -196,8 +196,10 @@ func TestDefragmentationThatBecomesNeedlessDuringTransferIsNotCalledDone(t *test
 		return nil
 	}
 
-	defragment := Defragment{Members: []string{"m2", "m3"}}
-	defragment.MinGain = 1
+	defragment := Defragment{
+		Members: []string{"m2", "m3"},
+		MinGain: 1,
+	}
 	r := runner{client: s}
 	result, err := r.run(t.Context(), defragment, defragment.Plan(s.facts))
 	etcdtest.OK(t, err)

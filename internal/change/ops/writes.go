@@ -81,10 +81,8 @@ func (c *Cluster) WatchWrites(ctx context.Context, f *Facts, o WatchOptions) (Wa
 	created := changes.Created
 	w := &writeWatcher{
 		options: o, responses: make(chan *pb.WatchResponse), samples: make(chan revisionSample), failures: make(chan error, 2),
-		Watched: Watched{
-			Member: f.LabelOf(cluster.ID(created.GetMemberId())), Cluster: cluster.ID(created.GetClusterId()),
-			Started: time.Now(), From: created.GetRevision(), To: created.GetRevision(),
-		},
+		Member: f.LabelOf(cluster.ID(created.GetMemberId())), Cluster: cluster.ID(created.GetClusterId()),
+		Started: time.Now(), From: created.GetRevision(), To: created.GetRevision(),
 	}
 	o.Started(w.Member)
 

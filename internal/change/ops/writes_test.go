@@ -34,8 +34,8 @@ func TestWriteWatcherTracksDeliveredRevisions(t *testing.T) {
 	} {
 		var counted int64
 		w := &writeWatcher{
-			options:   WatchOptions{Count: func(_, _ []byte, _ int, _ bool) { counted++ }},
-			Watched:   Watched{Started: time.Now(), From: 10, To: 10},
+			options: WatchOptions{Count: func(_, _ []byte, _ int, _ bool) { counted++ }},
+			Started: time.Now(), From: 10, To: 10,
 			responses: make(chan *pb.WatchResponse), samples: make(chan revisionSample), failures: make(chan error),
 		}
 		go func() {

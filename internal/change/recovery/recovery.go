@@ -109,10 +109,11 @@ type planner struct {
 
 // Plan returns the recovery plan for r. It performs no I/O except through [Request.Difference].
 func Plan(r Request) Recovery {
-	p := planner{Request: r, Recovery: Recovery{
+	p := planner{
+		Request: r,
 		Cluster: r.Facts.Cluster, Sources: append([]*Source{}, slices.Concat(runningSources(&r.Facts), r.Files)...),
 		Refusals: []string{}, Choices: []string{}, LostKeys: []string{}, Steps: []platform.ManualStep{},
-	}}
+	}
 	p.useRepairedStates()
 	rankSources(p.Sources)
 	p.resolveMemberNames()

@@ -91,7 +91,7 @@ func (ctrl *Controller) start(ctx context.Context, login config.Cluster, r *reme
 	o := ops.Remedy{
 		Operation: r.proposal.operation, Policy: r.proposal.Policy.Name, By: r.requestedBy,
 		Wanted: func(ctx context.Context, past []ops.Attempt) error {
-			view, err := ctrl.confirm(ctx, &r.proposal, Record{Record: ops.Record{Attempts: past}, Read: true})
+			view, err := ctrl.confirm(ctx, &r.proposal, Record{Attempts: past, Read: true})
 			r.confirmed, r.before = err == nil, measure(&view)
 			return err
 		},

@@ -20,7 +20,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
-	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
@@ -50,7 +49,7 @@ func newExporter(t *testing.T, c *etcdtest.Cluster, alter ...func(*Settings)) *e
 	etcdtest.OK(t, err)
 	gone := silentDatabase(t)
 	e := &exporter{t: t, events: store.NewEvents(0, time.Now(), gone), audit: store.NewAudit(time.Now(), gone)}
-	e.s = Settings{Remediation: config.Remediation{Enabled: true, Cooldown: time.Minute}, Interval: time.Second, File: "monitor.yml"}
+	e.s = Settings{Enabled: true, Cooldown: time.Minute, Interval: time.Second, File: "monitor.yml"}
 	for _, p := range config.BundledPolicies() {
 		if p.Trigger != "learner" {
 			p.Mode = config.Act
@@ -104,7 +103,7 @@ func newExporter(t *testing.T, c *etcdtest.Cluster, alter ...func(*Settings)) *e
 // still on a busy machine. Elections count as long past.
 func (e *exporter) furnish(v *fleet.View) {
 	v.Track = cluster.Track{}
-	v.Backups = &fleet.Backups{OK: true, Proof: true, State: backup.State{Proven: time.Now()}}
+	v.Backups = &fleet.Backups{OK: true, Proof: true, Proven: time.Now()}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	v.Disks = map[cluster.ID]cluster.Disk{}

@@ -66,7 +66,7 @@ func TestProposalEventRepeatsOnlyWhenUnblocked(t *testing.T) {
 	events := store.NewEvents(0, noon, nil)
 	view := healthy(3, fragmented, down(3))
 	w := New(Options{Logger: slog.New(slog.DiscardHandler), Views: func() []fleet.View { return []fleet.View{view} }, Events: events})
-	s := Settings{Remediation: config.Remediation{Enabled: true, Policies: config.BundledPolicies()}, Interval: time.Minute, File: "my file.yml"}
+	s := Settings{Enabled: true, Policies: config.BundledPolicies(), Interval: time.Minute, File: "my file.yml"}
 	for minute := range 40 {
 		if minute == 35 {
 			view = healthy(3, fragmented)
@@ -115,7 +115,7 @@ func TestDisabledControllerObservesNoClusters(t *testing.T) {
 			synctest.Wait()
 			return looked
 		}
-		on := Settings{Remediation: config.Remediation{Enabled: true}, Interval: time.Minute}
+		on := Settings{Enabled: true, Interval: time.Minute}
 		if off, active, again := after(Settings{}), after(on), after(Settings{}); off != 0 || active != 60 || again != 0 {
 			t.Errorf("looked %d, %d and %d times within an hour", off, active, again)
 		}

@@ -53,7 +53,7 @@ func (r *Replay) coverageFor(policy config.Policy) *coverageTracker {
 		r.coverageByTrigger = map[string]*coverageTracker{}
 	}
 	if r.coverageByTrigger[policy.Trigger] == nil { // Only one policy applies for each trigger.
-		r.coverageByTrigger[policy.Trigger] = &coverageTracker{Coverage: Coverage{Policy: policy}}
+		r.coverageByTrigger[policy.Trigger] = &coverageTracker{Policy: policy}
 	}
 	return r.coverageByTrigger[policy.Trigger]
 }

@@ -71,8 +71,8 @@ func TestCoverageExplainsUntestedHistory(t *testing.T) {
 		},
 	} {
 		r := Replay{
-			Settings: Settings{Remediation: config.Remediation{Enabled: true, Policies: config.BundledPolicies()}, Interval: time.Minute},
-			Step:     time.Minute, Now: healthy(3), Labels: map[cluster.ID]string{1: "m1", 2: "m2", 3: "m3"},
+			Enabled: true, Policies: config.BundledPolicies(), Interval: time.Minute,
+			Step: time.Minute, Now: healthy(3), Labels: map[cluster.ID]string{1: "m1", 2: "m2", 3: "m3"},
 			Events: []store.Event{{Time: noon.Add(20 * time.Second), Type: store.ClusterConnected, Data: map[string]any{"leader": "m1"}}},
 		}
 		if c.replay != nil {

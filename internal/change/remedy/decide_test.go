@@ -10,7 +10,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
-	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
 var noon = time.Date(2026, 1, 2, 12, 0, 0, 0, time.UTC)
@@ -24,7 +23,7 @@ func healthy(members int, changes ...change) fleet.View {
 	v := fleet.View{
 		Quotas: map[cluster.ID]cluster.Quota{}, Disks: map[cluster.ID]cluster.Disk{}, Endpoints: map[cluster.ID]string{1: "http://m1:2379"},
 		Thresholds: config.Thresholds{}.Effective(members, true),
-		Backups:    &fleet.Backups{OK: true, Proof: true, State: backup.State{Count: 1, CountProven: 1, Proven: noon.Add(-time.Hour)}},
+		Backups:    &fleet.Backups{OK: true, Proof: true, Count: 1, CountProven: 1, Proven: noon.Add(-time.Hour)},
 	}
 	v.Verdict = cluster.Verdict{
 		Cluster: "east", Start: noon, Up: true, HasQuorum: cluster.Known(true), MembershipStale: cluster.Known(false), Leader: cluster.Claim{Leader: 1, Term: 2},

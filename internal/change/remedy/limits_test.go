@@ -18,21 +18,21 @@ func did(policy string, ago time.Duration, helped bool) ops.Attempt {
 }
 
 func recordOf(attempts ...ops.Attempt) Record {
-	return Record{Record: ops.Record{Attempts: attempts}, Read: true}
+	return Record{Attempts: attempts, Read: true}
 }
 
 // acting returns settings in which the policy x defragments at once.
 func acting(t *testing.T) Settings {
 	p := bundled(t, "fragmentation")
 	p.Name, p.Mode, p.When.For = "x", config.Act, 0
-	return Settings{Remediation: config.Remediation{Enabled: true, Cooldown: 30 * time.Minute, Policies: []config.Policy{p}}, Interval: time.Minute, File: "m.yml"}
+	return Settings{Enabled: true, Cooldown: 30 * time.Minute, Policies: []config.Policy{p}, Interval: time.Minute, File: "m.yml"}
 }
 
 // A proposal says what holds it back and until when.
 func TestProposalReportsBlockersAndTheirExpiry(t *testing.T) {
 	const hour = time.Hour
 	lockedSince := func(ago time.Duration) Record {
-		return Record{Record: ops.Record{Holders: []ops.Holder{{ID: "1", Since: noon.Add(-ago)}}}, Read: true}
+		return Record{Holders: []ops.Holder{{ID: "1", Since: noon.Add(-ago)}}, Read: true}
 	}
 	started := func(term uint64) change {
 		return func(v *fleet.View) {

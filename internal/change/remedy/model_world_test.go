@@ -259,10 +259,12 @@ func (w *simWorld) drawSettings() {
 
 func (w *simWorld) drawPolicy(i int) {
 	trigger := simTriggers[i]
-	p := simPolicy{index: i, conditions: pick(w, simConditions[trigger]...)}
-	p.Policy = config.Policy{
-		Name: trigger, Trigger: trigger, Action: []string{"repair_nospace", "defragment", "move_leader", "compact"}[i],
-		Mode: pick(w, "act", "act", "act", "act", "approve", "plan", "off"), MaxPerDay: pick(w, 1, 2, 1+w.rand.IntN(24), 11+w.rand.IntN(14)),
+	p := simPolicy{
+		index: i, conditions: pick(w, simConditions[trigger]...),
+		Policy: config.Policy{
+			Name: trigger, Trigger: trigger, Action: []string{"repair_nospace", "defragment", "move_leader", "compact"}[i],
+			Mode: pick(w, "act", "act", "act", "act", "approve", "plan", "off"), MaxPerDay: pick(w, 1, 2, 1+w.rand.IntN(24), 11+w.rand.IntN(14)),
+		},
 	}
 
 	var err error
@@ -279,7 +281,7 @@ func (w *simWorld) drawPolicy(i int) {
 }
 
 func (w *simWorld) settings() Settings {
-	s := Settings{Remediation: config.Remediation{Enabled: true, DryRun: w.dryRun, Cooldown: w.cooldown}, Interval: w.interval}
+	s := Settings{Enabled: true, DryRun: w.dryRun, Cooldown: w.cooldown, Interval: w.interval}
 	for i := range w.policies {
 		s.Policies = append(s.Policies, w.policies[i].Policy)
 	}
@@ -368,7 +370,7 @@ func (w *simWorld) changeRecord() {
 func (w *simWorld) begin(e *simExporter, p *simPolicy) {
 	now := w.wall(e)
 	r := &simRemedy{
-		Attempt: ops.Attempt{Policy: p.Name, Begun: now, By: "policy " + p.Name, Host: e.host}, policy: p.index, by: e,
+		Policy: p.Name, Begun: now, By: "policy " + p.Name, Host: e.host, policy: p.index, by: e,
 		over: w.elapsed + pick(w, 5*time.Second, 10*time.Second, w.interval/2, w.interval*5/2),
 	}
 	w.history, w.stored = append(w.history, r), ops.WithAttempt(slices.Clone(w.stored), r.Attempt)
@@ -414,7 +416,7 @@ func (w *simWorld) look(e *simExporter, view fleet.View, s Settings) Report {
 
 	e.record.Err = errUnreadable
 	if !w.unreadable {
-		e.record = Record{Record: ops.Record{Attempts: w.stored}, Read: true}
+		e.record = Record{Attempts: w.stored, Read: true}
 		if w.lock != nil {
 			e.record.Holders = []ops.Holder{*w.lock}
 		}

@@ -19,8 +19,8 @@ func TestReplayProposesRemediesFromHistory(t *testing.T) {
 	}
 	nospace := map[string]any{"alarm": "NOSPACE"}
 	r := Replay{
-		Settings: Settings{Remediation: config.Remediation{Enabled: true, Policies: config.BundledPolicies()}, Interval: time.Minute},
-		Now:      healthy(3),
+		Enabled: true, Policies: config.BundledPolicies(), Interval: time.Minute,
+		Now: healthy(3),
 		Events: []store.Event{
 			event(-600, store.ClusterConnected, "", map[string]any{"leader": "m1"}),
 			event(100, store.AlarmRaised, "m2", nospace), event(110, store.AlarmCleared, "m2", nospace),

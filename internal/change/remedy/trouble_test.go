@@ -105,7 +105,7 @@ func TestRemedyWaitsForObservationAfterReload(t *testing.T) {
 			}})
 			p := Proposal{Policy: bundled(t, "fragmentation"), Since: noon.Add(-time.Hour)}
 			p.Policy.Mode = config.Act
-			w.Follow(Settings{Remediation: config.Remediation{Enabled: true, Policies: []config.Policy{p.Policy}}})
+			w.Follow(Settings{Enabled: true, Policies: []config.Policy{p.Policy}})
 			replaced = time.Now()
 			_, wanted := w.confirm(t.Context(), &p, Record{Read: true})
 			replaced = time.Now()

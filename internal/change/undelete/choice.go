@@ -171,7 +171,7 @@ func choose(ctx context.Context, chooser Chooser, r Request) (Choice, error) {
 		return Choice{Refusals: []string{fmt.Sprintf("--rev=%d is in the future: the cluster is at revision %d", r.Revision, r.Live.Revision)}}, nil
 	case r.Revision > 0 && r.Revision < source.Compacted:
 		why := fmt.Sprintf("--rev=%d is compacted: the history in %s begins at revision %d", r.Revision, source.name, source.Compacted)
-		return Choice{Refusals: []string{why}, Scope: Scope{NeedsBackup: r.Backup == nil}}, nil
+		return Choice{Refusals: []string{why}, NeedsBackup: r.Backup == nil}, nil
 	}
 	return chooser.Choose(ctx, r)
 }

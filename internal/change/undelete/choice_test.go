@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/change/undelete/cascade"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
@@ -323,8 +322,8 @@ func TestPrepareCombinesBackupAndHistory(t *testing.T) {
 }
 
 var (
-	inShop  = ByObject{Selector: cascade.Selector{Namespace: "shop"}}
-	objectA = ByObject{Selector: cascade.Selector{Namespace: "shop", Resource: "configmaps", Name: "a"}}
+	inShop  = ByObject{Namespace: "shop"}
+	objectA = ByObject{Namespace: "shop", Resource: "configmaps", Name: "a"}
 )
 
 func TestPrepareSelectsKubernetesObjects(t *testing.T) {

@@ -155,7 +155,7 @@ func (d *deletion) coversCreations(creations []int64) bool {
 // deletions given by --deletion, otherwise those after --rev, and otherwise the latest deletion. first is the
 // earliest revision to undo if --rev is set.
 func pickDeletions(r Request, deletions []deletion, first int64) Choice {
-	c := Choice{Scope: Scope{Span: r.Deletion}, deletions: deletions}
+	c := Choice{Span: r.Deletion, deletions: deletions}
 	switch {
 	case !r.Deletion.IsZero():
 		c.checkRequested(r)

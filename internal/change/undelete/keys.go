@@ -134,7 +134,7 @@ func (b ByKey) explainNoDeletion(r Request, live Keys) Choice {
 		return Choice{Advice: []string{"The key exists."}}
 	case r.Live.Compacted > 0:
 		why := fmt.Sprintf("the history has no deletion of %s after revision %d, and earlier revisions are compacted", b.describe(), r.Live.Compacted)
-		return Choice{Refusals: []string{why}, Scope: Scope{NeedsBackup: true}}
+		return Choice{Refusals: []string{why}, NeedsBackup: true}
 	case !b.Prefix:
 		return Choice{Refusals: []string{"the history has no deletion of " + b.describe() + "; for all keys that begin with it, use --prefix"}}
 	}
@@ -158,7 +158,7 @@ func (b ByKey) deletionsOf(r Request, now liveState, keys, saved Keys) []deletio
 
 			d := byRevision[v.Revision]
 			if d == nil {
-				d = &deletion{Span: Span{First: v.Revision, Last: v.Revision}, firstKey: k.Name}
+				d = &deletion{First: v.Revision, Last: v.Revision, firstKey: k.Name}
 				d.routineReason = "only has keys whose lease is gone"
 				byRevision[v.Revision] = d
 			}

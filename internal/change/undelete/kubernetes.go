@@ -150,7 +150,7 @@ func (o objectSource) deletions() (deletions []deletion) {
 
 	for _, g := range o.found.Groups {
 		d := deletion{
-			Span: Span{First: g.Before + 1, Last: max(g.Before+1, g.UndatedUntil)}, firstKey: g.CauseKey,
+			First: g.Before + 1, Last: max(g.Before+1, g.UndatedUntil), firstKey: g.CauseKey,
 			undated: g.UndatedUntil > 0, compacted: g.Compacted, oneObject: !g.Container && g.UndatedUntil == 0,
 		}
 		for _, object := range g.Objects {

@@ -226,7 +226,7 @@ func checkKubernetes(t *testing.T, k *Kubernetes) {
 // TestTextAdvisesCompactionForOldRevisions checks that the text explains how to remove old revisions if they fill most of the file.
 func TestTextAdvisesCompactionForOldRevisions(t *testing.T) {
 	for want, k := range map[string]*Kubernetes{"--auto-compaction-retention=1h": nil, "runbook EtcdCompactionStalled": {}} {
-		c := Census{Size: Size{OldBytes: 600}, Database: Database{Total: 1000}, Kubernetes: k}
+		c := Census{OldBytes: 600, Database: Database{Total: 1000}, Kubernetes: k}
 		var b strings.Builder
 		if err := c.WriteText(&b); err != nil || !strings.Contains(b.String(), want) {
 			t.Errorf("%v: %s, want %s", err, b.String(), want)

@@ -60,16 +60,16 @@ func (c *counter) countOldReleases(directories map[uint32]*planeTally, all *plan
 	for i := range c.keys {
 		k := &c.keys[i]
 		name, ok := strings.CutPrefix(k.name, "sh.helm.release.v1.")
-		at := strings.LastIndex(name, ".v")
-		if !ok || at < 0 || k.size == 0 || directories[k.directoryIndex] == nil {
+		releaseName, number, numbered := strings.CutLast(name, ".v")
+		if !ok || !numbered || k.size == 0 || directories[k.directoryIndex] == nil {
 			continue
 		}
-		version, err := strconv.Atoi(name[at+2:])
+		version, err := strconv.Atoi(number)
 		if err != nil {
 			continue
 		}
 
-		r := release{k.directoryIndex, name[:at]}
+		r := release{k.directoryIndex, releaseName}
 		other, known := latest[r]
 		size := int64(k.size)
 		if version > other.version {

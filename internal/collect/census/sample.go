@@ -68,7 +68,7 @@ func (s *Sample) Add(name, value []byte, version int64) {
 	s.runs = slices.DeleteFunc(s.runs, func(r keyRun) bool { return !strings.HasPrefix(key, r.Prefix) })
 	for depth, start := 0, 0; start < min(len(key), maxNameLength); depth++ {
 		if depth == len(s.runs) {
-			s.runs = append(s.runs, keyRun{Estimate: Estimate{Prefix: key[:start+1]}})
+			s.runs = append(s.runs, keyRun{Prefix: key[:start+1]})
 		}
 		entry, _, isDirectory := strings.Cut(key[start:], "/")
 		start += len(entry) + 1

@@ -44,7 +44,7 @@ const headerField, leaseField = 1, 2
 // decode implements partialDecoder.
 func (l *leaseCounter) decode(message io.Reader, size int64) error {
 	buffered := bufio.NewReader(message)
-	unread := &fieldReader{LimitedReader: io.LimitedReader{R: buffered, N: size}}
+	unread := &fieldReader{R: buffered, N: size}
 	for unread.N > 0 {
 		tag, tagErr := binary.ReadUvarint(unread)
 		length, lengthErr := binary.ReadUvarint(unread)

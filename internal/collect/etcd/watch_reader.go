@@ -115,7 +115,7 @@ func (f *fieldReader) readFields(message protoreflect.MessageDescriptor) ([]byte
 // readContent reads a field of size bytes, and returns what is kept of it. field is nil if it is unknown.
 func (f *fieldReader) readContent(field protoreflect.FieldDescriptor, size int64) ([]byte, error) {
 	if field != nil && field.Message() != nil {
-		inner := &fieldReader{LimitedReader: io.LimitedReader{R: f, N: size}}
+		inner := &fieldReader{R: f, N: size}
 		fields, err := inner.readFields(field.Message())
 		if err == nil && inner.N > 0 {
 			return nil, errMalformed // No header or event fills a part on its own.

@@ -29,7 +29,7 @@ func TestTransientPortOrLockHolderIsNotAConflict(t *testing.T) {
 			address, release := holdPortAndDatabase(t, dir)
 
 			member := &host.Member{Data: host.Data{Path: host.Path{OnHost: dir}, LockedBy: self.pid}}
-			m := &machine{Host: host.Host{Members: []*host.Member{member}}, sockets: listeningSockets("/proc/self")}
+			m := &machine{Members: []*host.Member{member}, sockets: listeningSockets("/proc/self")}
 			m.attributeSockets(self)
 			if c.releases {
 				release()

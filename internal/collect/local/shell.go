@@ -123,7 +123,7 @@ type scriptParser struct {
 }
 
 func newScriptParser(text host.Word, env *environment) *scriptParser {
-	return &scriptParser{wordBuilder: wordBuilder{position: text.Origin}, rest: text.Text, env: env}
+	return &scriptParser{position: text.Origin, rest: text.Text, env: env}
 }
 
 // take consumes and returns up to n bytes.

@@ -52,7 +52,7 @@ func TestUnlistedPeersGetNoCredentials(t *testing.T) {
 			c.Network, c.Auth = simulated.Network(t), auth
 			c.DiscoverMembers = false // That is the default with a login.
 
-			peers := []cluster.UnlistedPeer{{Loopback: true, Answer: cluster.Answer{Endpoint: s.URL}}}
+			peers := []cluster.UnlistedPeer{{Loopback: true, Endpoint: s.URL}}
 			etcdtest.OK(t, AskUnlistedPeers(t.Context(), c, peers))
 
 			// A login that was merely withheld would have been sent over TLS.

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
-	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
 // timedRound is a round that makes no calls and takes a given time.
@@ -29,7 +28,7 @@ func (r *timedRound) run(ctx context.Context) {
 }
 
 func (r *timedRound) result() Round {
-	return Round{Observation: cluster.Observation{Start: r.began, End: time.Now()}}
+	return Round{Start: r.began, End: time.Now()}
 }
 
 // roundLog records shared rounds with given durations.

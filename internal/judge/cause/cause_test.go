@@ -47,7 +47,7 @@ type scene struct {
 }
 
 func judgeScene(change func(*scene)) (Verdict, bool) {
-	s := scene{Evidence: Evidence{Limits: Limits{Read: 0.1, FsyncP99: 0.1}}}
+	s := scene{Limits: Limits{Read: 0.1, FsyncP99: 0.1}}
 	loads := make([]Load, 3)
 	for i, label := range []string{"a", "b", "c"} {
 		loads[i] = Load{

@@ -148,8 +148,10 @@ const maxCauseAge = time.Minute
 func CauseFindings(v *cause.Verdict, now time.Time) []Finding {
 	found := make([]Finding, len(v.Findings))
 	for i, c := range v.Findings {
-		f := Finding{ID: IDForCause(c.Kind), Severity: cluster.Warning, Member: c.Member, Text: c.Text, Figures: c.Figures}
-		f.diskStall = c.Stall
+		f := Finding{
+			ID: IDForCause(c.Kind), Severity: cluster.Warning, Member: c.Member, Text: c.Text, Figures: c.Figures,
+			diskStall: c.Stall,
+		}
 
 		switch {
 		case c.Kind == cause.Unknown:

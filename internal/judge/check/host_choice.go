@@ -17,8 +17,10 @@ func clusterChoiceFindings(here *host.Host, e *Evidence, state cluster.HealthSta
 			continue
 		}
 
-		f := Finding{ID: ClusterNotChosen, Severity: cluster.SeverityUnknown, Source: Host, Text: d.Text}
-		f.stoppedCandidate = d.Stopped
+		f := Finding{
+			ID: ClusterNotChosen, Severity: cluster.SeverityUnknown, Source: Host, Text: d.Text,
+			stoppedCandidate: d.Stopped,
+		}
 		found = append(found, f)
 	}
 	return found

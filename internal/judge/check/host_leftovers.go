@@ -15,8 +15,10 @@ import (
 // if the other settings are invalid.
 func (in *inspection) leftovers() (found []Finding) {
 	add := func(id ID, severity cluster.Severity, text string, mend []display.Step) {
-		f := Finding{ID: id, Severity: severity, Source: Host, Member: in.label(), Text: text}
-		f.fixSteps = mend
+		f := Finding{
+			ID: id, Severity: severity, Source: Host, Member: in.label(), Text: text,
+			fixSteps: mend,
+		}
 		found = append(found, f)
 	}
 	member := "Member " + in.label()

@@ -194,9 +194,11 @@ func (in *inspection) waitingFindings(e *Evidence, size int) []Finding {
 func exitedContainers(here *host.Host) (found []Finding) {
 	for _, c := range here.Containers {
 		if c.Member != "" {
-			f := Finding{ID: ContainerEnds, Severity: cluster.Critical, Source: Host, Member: c.Member}
-			f.Text = "The container " + c.Name + " " + c.State + "."
-			f.fixSteps = singleStep("Read the end of the container's log:", c.ShowLog)
+			f := Finding{
+				ID: ContainerEnds, Severity: cluster.Critical, Source: Host, Member: c.Member,
+				Text:     "The container " + c.Name + " " + c.State + ".",
+				fixSteps: singleStep("Read the end of the container's log:", c.ShowLog),
+			}
 			found = append(found, f)
 		}
 	}
@@ -309,9 +311,11 @@ func (in *inspection) findings(e *Evidence, size int) (certain, rest []Finding) 
 // stoppedFinding returns the MemberStopped finding. Like MemberDown, it is only a warning if the other members still
 // have a quorum.
 func (in *inspection) stoppedFinding(e *Evidence) Finding {
-	f := Finding{ID: MemberStopped, Severity: cluster.Critical, Source: Host, Member: in.label()}
-	f.Text = "Member " + in.label() + " is not running."
-	f.site = in.Site
+	f := Finding{
+		ID: MemberStopped, Severity: cluster.Critical, Source: Host, Member: in.label(),
+		Text: "Member " + in.label() + " is not running.",
+		site: in.Site,
+	}
 	isOfThisCluster := in.identity.Live != nil || in.identity.MustJoin()
 	if isOfThisCluster && cluster.IsTrue(e.Verdict.HasQuorum) {
 		f.Severity = cluster.Warning

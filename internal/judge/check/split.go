@@ -181,10 +181,12 @@ func (h Health) withUnconfirmedPeers(doubts []string) Health {
 		return h
 	}
 
-	f := Finding{ID: InitialClusterIgnored, Severity: cluster.Warning, Source: Host, Text: doubts[0], Figures: doubts[1:]}
-	f.mayBeHarmless = true
-	f.fixSteps = singleStep("Run diagnose on that host, and check that no client of this cluster still uses it. " +
-		"If the address now belongs to another cluster, remove it from --initial-cluster.")
+	f := Finding{
+		ID: InitialClusterIgnored, Severity: cluster.Warning, Source: Host, Text: doubts[0], Figures: doubts[1:],
+		mayBeHarmless: true,
+		fixSteps: singleStep("Run diagnose on that host, and check that no client of this cluster still uses it. " +
+			"If the address now belongs to another cluster, remove it from --initial-cluster."),
+	}
 	return h.With(f)
 }
 

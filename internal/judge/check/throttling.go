@@ -71,8 +71,9 @@ func ThrottlingFindings(slow []SlowProbes) []Finding {
 		ID: MonitorThrottled, Severity: cluster.Warning,
 		Text:    "etcd-monitor is being throttled by its own CPU limit, so etcd may be faster than the probes suggest.",
 		Figures: []string{fmt.Sprintf("The throttling was long enough to explain %d of the last %d slow probes.", explained, total)},
+
+		slowBeyondThrottling: slowAnyway,
 	}
-	f.slowBeyondThrottling = slowAnyway
 	return []Finding{f}
 }
 

@@ -205,8 +205,10 @@ func defectFindings(all []releaseGroup) (found []Finding) {
 }
 
 func (d Defect) finding(fixed cluster.Release) Finding {
-	f := Finding{ID: KnownDefect, Severity: cluster.Warning, Text: d.Text + " Fixed in " + fixed.String() + ".", Link: d.Link}
-	f.mayCause = d.MayCause
+	f := Finding{
+		ID: KnownDefect, Severity: cluster.Warning, Text: d.Text + " Fixed in " + fixed.String() + ".", Link: d.Link,
+		mayCause: d.MayCause,
+	}
 	if d.Urgent {
 		f.Severity, f.Text = cluster.Critical, f.Text+" Upgrade now."
 	}

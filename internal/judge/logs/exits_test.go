@@ -34,7 +34,7 @@ func listedExits(t *testing.T) (all []listedExit) {
 	for row := range strings.Lines(recorded(t, "exits.tsv")) {
 		if !strings.HasPrefix(row, "#") {
 			c := append(strings.Split(strings.TrimSuffix(row, "\n"), "\t"), "")
-			all = append(all, listedExit{entry: c[0], minors: c[1], exit: exit{form: c[2], message: c[3]}, example: c[4]})
+			all = append(all, listedExit{entry: c[0], minors: c[1], form: c[2], message: c[3], example: c[4]})
 		}
 	}
 	return all

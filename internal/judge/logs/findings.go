@@ -24,7 +24,7 @@ type Finding struct {
 }
 
 func newFinding(id check.ID, severity cluster.Severity, from, to time.Time) Finding {
-	return Finding{Finding: check.Finding{ID: id, Severity: severity, Source: check.Log, Since: from}, From: from, To: to}
+	return Finding{ID: id, Severity: severity, Source: check.Log, Since: from, From: from, To: to}
 }
 
 // findings returns all findings in the logs, the most harmful first.

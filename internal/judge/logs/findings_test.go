@@ -57,7 +57,7 @@ func TestPlanDependsOnHowManyMembersFailed(t *testing.T) {
 func TestStepsMentionNewestBackup(t *testing.T) {
 	l := explain(t, damaged).Evidence
 	for want, newest := range map[string]time.Time{"There is no backup": {}, "backup taken 3 hours ago": start.Add(-3 * time.Hour)} {
-		s := check.Situation{Logs: l, Evidence: check.Evidence{Now: start, Backups: cluster.Known(check.Backups{Newest: newest})}}
+		s := check.Situation{Logs: l, Now: start, Backups: cluster.Known(check.Backups{Newest: newest})}
 		if step := check.Advise(l.Findings, s)[0].Steps[1]; !strings.Contains(step.Text, want) {
 			t.Errorf("got %s, want %q", step, want)
 		}

@@ -47,7 +47,7 @@ type requestLoad struct {
 
 func (l *requestLoad) addRequest(r *request, group string) {
 	l.merge(requestLoad{
-		tally: tally{n: 1, sum: r.took.Seconds(), longest: r.took},
+		n: 1, sum: r.took.Seconds(), longest: r.took,
 		bytes: float64(r.bytes), maxBytes: r.bytes, maxKeys: r.keys, dominantGroup: group, groupWeight: float64(r.bytes + 100*r.keys + 100),
 	})
 }

@@ -119,7 +119,7 @@ func (a *Analysis) trackDefragmentation(m *member, e *etcdlog.Entry) {
 		}
 		m.defragStartedAt = logPosition{}
 
-		a.timeline.add(event{eventKey: eventKey{typ: defragmented, member: m}, from: e.Time, to: e.Time, took: tally{n: 1, longest: took}})
+		a.timeline.add(event{typ: defragmented, member: m, from: e.Time, to: e.Time, took: tally{n: 1, longest: took}})
 		if took > 0 || !running { // A run within one tick of the log's clock is short, not of unknown length.
 			a.periods.at(m, e.Time).defrags.add(took)
 		}

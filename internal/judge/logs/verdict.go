@@ -37,7 +37,7 @@ func (a *Analysis) reportCauses() (named, unknown []Finding) {
 		total := ep.total()
 		for _, m := range ep.members() {
 			if s := ep[m]; s.slowRequests.n > 0 {
-				a.timeline.add(event{eventKey: eventKey{typ: slowRequests, member: m}, from: s.firstSlow, to: s.lastSlow, took: s.slowRequests})
+				a.timeline.add(event{typ: slowRequests, member: m, from: s.firstSlow, to: s.lastSlow, took: s.slowRequests})
 			}
 		}
 

@@ -179,7 +179,7 @@ func recordLocations(backend Backend, name string, listed map[string]bool) []loc
 // responding, because one unreadable file must not prevent the others from being counted.
 func (f *Finder) examine(ctx context.Context, backend Backend, file File, records []location) (scanResult, error) {
 	if v, obvious := classifyByName(backend, file); obvious {
-		return scanResult{cacheEntry: cacheEntry{verdict: v, file: file, firstSeen: time.Now()}}, nil
+		return scanResult{verdict: v, file: file, firstSeen: time.Now()}, nil
 	}
 
 	r, _, recordErr := readFirst(ctx, records)

@@ -157,7 +157,7 @@ func (w *world) configuration() Configuration {
 	if w.targetsFile {
 		c.Endpoints = nil
 	}
-	return Configuration{Settings: Settings{Access: everybody, Clusters: []config.Cluster{c}, Watch: w.schedule}}
+	return Configuration{Access: everybody, Clusters: []config.Cluster{c}, Watch: w.schedule}
 }
 
 // reconfigure changes the settings and reloads the old exporter.

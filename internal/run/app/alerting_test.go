@@ -121,13 +121,13 @@ func startAlertingWith(t *testing.T, p pace, source string, clusters map[string]
 func (a *alerting) startExporter() {
 	a.t.Helper()
 	o := Options{
-		Configuration: Configuration{Settings: Settings{Access: everybody, Watch: fleet.Schedule{
+		Access: everybody, Watch: fleet.Schedule{
 			HealthInterval: max(30*time.Second/time.Duration(a.pace.factor), time.Second), Digest: true,
 			MetricsInterval: max(10*time.Second/time.Duration(a.pace.factor), time.Second),
 			Probe:           fleet.Probe{Enabled: true, Samples: max(10/a.pace.factor, 2)},
 		}, Remedies: remedy.Settings{
 			Remediation: config.Remediation{Enabled: true, DryRun: true, Policies: config.BundledPolicies()}, Interval: 10 * time.Second,
-		}}},
+		},
 		Alerts: Alerts{TokenFile: filepath.Join(a.sinks.SecretsDir, "webhook_token"), Log: true},
 		Web:    httpserver.Options{ListenAddresses: []string{"127.0.0.1:0"}},
 		Logger: slog.New(slog.NewTextHandler(a.log, nil)),

@@ -45,9 +45,9 @@ func write(t *testing.T, path, text string) {
 func newApp(t *testing.T, alter func(*Options)) *App {
 	t.Helper()
 	o := Options{
-		Configuration: Configuration{Settings: Settings{Access: everybody, Watch: fleet.Schedule{HealthInterval: time.Hour, MetricsInterval: time.Hour}}},
-		Web:           httpserver.Options{ListenAddresses: []string{"127.0.0.1:0"}},
-		Logger:        slog.New(slog.DiscardHandler),
+		Access: everybody, Watch: fleet.Schedule{HealthInterval: time.Hour, MetricsInterval: time.Hour},
+		Web:    httpserver.Options{ListenAddresses: []string{"127.0.0.1:0"}},
+		Logger: slog.New(slog.DiscardHandler),
 	}
 	alter(&o)
 	a, err := New(o)

@@ -41,13 +41,11 @@ type scraped struct {
 func start(t *testing.T, endpoints []string, alter ...func(*Options)) *scraped {
 	t.Helper()
 	o := Options{
-		Configuration: Configuration{Settings: Settings{
-			Access:   everybody,
-			Clusters: []config.Cluster{clusterAt("test", endpoints)},
-			Watch:    fleet.Schedule{HealthInterval: 30 * time.Second, MetricsInterval: 10 * time.Second, Probe: fleet.Probe{Samples: 10}},
-		}},
-		Web:    httpserver.Options{ListenAddresses: []string{"127.0.0.1:0"}},
-		Logger: slog.New(slog.DiscardHandler),
+		Access:   everybody,
+		Clusters: []config.Cluster{clusterAt("test", endpoints)},
+		Watch:    fleet.Schedule{HealthInterval: 30 * time.Second, MetricsInterval: 10 * time.Second, Probe: fleet.Probe{Samples: 10}},
+		Web:      httpserver.Options{ListenAddresses: []string{"127.0.0.1:0"}},
+		Logger:   slog.New(slog.DiscardHandler),
 	}
 	for _, f := range alter {
 		f(&o)

@@ -14,8 +14,10 @@ import (
 func TestRemediesAreWrittenToAuditLogger(t *testing.T) {
 	t.Parallel()
 	var log strings.Builder
-	o := Options{Logger: slog.New(slog.DiscardHandler), AuditLog: true, AuditLogger: slog.New(slog.NewTextHandler(&log, nil))}
-	o.Watch = fleet.Schedule{HealthInterval: time.Minute, MetricsInterval: time.Minute}
+	o := Options{
+		Logger: slog.New(slog.DiscardHandler), AuditLog: true, AuditLogger: slog.New(slog.NewTextHandler(&log, nil)),
+		Watch: fleet.Schedule{HealthInterval: time.Minute, MetricsInterval: time.Minute},
+	}
 	a, err := assemble(o, o.naming(), storage{})
 	etcdtest.OK(t, err)
 	defer a.fleet.Stop()

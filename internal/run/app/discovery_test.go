@@ -44,7 +44,7 @@ func TestTargetsFileChangesUpdateEndpoints(t *testing.T) {
 			watch := o.Watch
 			o.Load = func() (Configuration, error) { // changes only the interval
 				watch.HealthInterval += time.Second
-				return Configuration{Settings: Settings{Access: everybody, Clusters: []config.Cluster{c}, Watch: watch}}, nil
+				return Configuration{Access: everybody, Clusters: []config.Cluster{c}, Watch: watch}, nil
 			}
 		})
 		s.scrape("10").want(t, "at first", map[string]any{

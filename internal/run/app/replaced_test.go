@@ -21,7 +21,7 @@ func TestReplacedClusterLeavesNoSeries(t *testing.T) {
 			o.Watch.Probe.Enabled, o.Watch.MetricsInterval = true, time.Second
 			watch := o.Watch
 			o.Load = func() (Configuration, error) {
-				return Configuration{Settings: Settings{Access: everybody, Clusters: []config.Cluster{clusterAt("test", after.Endpoints())}, Watch: watch}}, nil
+				return Configuration{Access: everybody, Clusters: []config.Cluster{clusterAt("test", after.Endpoints())}, Watch: watch}, nil
 			}
 		})
 		shows := func(text string) bool { _, body, _ := s.get("/metrics"); return strings.Contains(body, text) }

@@ -16,9 +16,9 @@ import (
 func TestRunReturnsErrorWhenListenerFails(t *testing.T) {
 	t.Parallel()
 	a, err := New(Options{
-		Configuration: Configuration{Settings: Settings{Access: everybody, Watch: fleet.Schedule{HealthInterval: time.Hour, MetricsInterval: time.Hour}}},
-		Web:           httpserver.Options{ListenAddresses: []string{"127.0.0.1:0"}},
-		Logger:        slog.New(slog.DiscardHandler),
+		Access: everybody, Watch: fleet.Schedule{HealthInterval: time.Hour, MetricsInterval: time.Hour},
+		Web:    httpserver.Options{ListenAddresses: []string{"127.0.0.1:0"}},
+		Logger: slog.New(slog.DiscardHandler),
 	})
 	if err != nil {
 		t.Fatal(err)

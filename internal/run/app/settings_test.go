@@ -145,7 +145,7 @@ func TestReloadChangesMaxScrapeDuration(t *testing.T) {
 		Watch:    fleet.Schedule{HealthInterval: time.Minute, MetricsInterval: time.Minute}, CollectorTimeout: 9 * time.Second,
 	}
 	a, err := New(Options{
-		Configuration: Configuration{Settings: settings}, Web: httpserver.Options{ListenAddresses: []string{"127.0.0.1:0"}}, Logger: slog.New(slog.DiscardHandler),
+		Settings: settings, Web: httpserver.Options{ListenAddresses: []string{"127.0.0.1:0"}}, Logger: slog.New(slog.DiscardHandler),
 		Load: func() (Configuration, error) { return Configuration{Settings: settings}, nil },
 	})
 	etcdtest.OK(t, err)

@@ -14,7 +14,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/benchmark"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
-	"github.com/etcd-monitor/etcd-monitor/internal/pushgateway"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
 )
@@ -152,7 +151,7 @@ func (s *stage) request(ctx context.Context, client, full *clientv3.Client, n in
 // aborted.
 func (s *stage) benchmark(gateway string) {
 	s.t.Helper()
-	to := benchmark.Gateway{Gateway: pushgateway.Gateway{URL: gateway, Job: benchmark.DefaultJob}, Interval: time.Hour}
+	to := benchmark.Gateway{URL: gateway, Job: benchmark.DefaultJob, Interval: time.Hour}
 	for kind, slo := range map[string]benchmark.SLO{
 		benchmark.Write: {WriteThroughput: 10, P99Seconds: 10},
 		benchmark.Mixed: {ReadThroughput: 20_000, WriteThroughput: 10, P99Seconds: 10},

@@ -202,8 +202,8 @@ func sweepMetrics(id string) string {
 // On the real clock, etcd never fails, so its timeouts are long.
 func (l *sweepLab) start(file *config.File, slow bool) {
 	o := Options{
-		Configuration: Configuration{Settings: SettingsOf(file, map[string]bool{"digest": true}), File: file},
-		Storage:       file.Storage(), API: file.API(), Identity: file.Identity(), Alertmanagers: file.Alertmanagers(),
+		Settings: SettingsOf(file, map[string]bool{"digest": true}), File: file,
+		Storage: file.Storage(), API: file.API(), Identity: file.Identity(), Alertmanagers: file.Alertmanagers(),
 		Collectors: map[string]bool{"hash": true}, Web: httpserver.Options{ListenAddresses: []string{"127.0.0.1:0"}},
 		Logger: slog.New(slog.NewTextHandler(l, nil)),
 	}

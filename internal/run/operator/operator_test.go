@@ -307,7 +307,7 @@ func TestStatusNeverReflectsOldCredentials(t *testing.T) {
 
 // Many objects that name a large Secret do not exhaust the memory.
 func TestLargeSecretsCannotExceedMemoryLimit(t *testing.T) {
-	o := &operator{Options: Options{Logger: slog.New(slog.DiscardHandler)}, loaded: map[string]*target{}}
+	o := &operator{Logger: slog.New(slog.DiscardHandler), loaded: map[string]*target{}}
 	large := map[string][]byte{"ca.crt": make([]byte, 1<<20)}
 	for i := range 50 {
 		c := named(strconv.Itoa(i), large, "a:1")

@@ -131,7 +131,7 @@ type bothSilenced struct{}
 
 func (bothSilenced) Alerts() (list []alert.Active, _ error) {
 	for _, name := range []string{"lab", "hidden"} {
-		list = append(list, alert.Active{Alert: alert.Alert{Cluster: name, Labels: map[string]string{"cluster": name}, Annotations: map[string]string{}, Firing: true}, State: "active"})
+		list = append(list, alert.Active{Cluster: name, Labels: map[string]string{"cluster": name}, Annotations: map[string]string{}, Firing: true, State: "active"})
 	}
 	return list, nil
 }

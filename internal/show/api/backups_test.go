@@ -47,7 +47,7 @@ func TestBackupsReturn503UnlessLocationWasRead(t *testing.T) {
 	}
 	views[0].BackupsPending = true
 	views[1].Backups = &fleet.Backups{Failure: "connection refused"}
-	views[2].Backups = &fleet.Backups{OK: true, State: backup.State{LeftOut: []backup.Note{{File: "a.db", Reason: backup.Incomplete, Text: "it is empty"}}}}
+	views[2].Backups = &fleet.Backups{OK: true, LeftOut: []backup.Note{{File: "a.db", Reason: backup.Incomplete, Text: "it is empty"}}}
 
 	h := judge{t, forEverybody(newAPI(options(t, &stub{views: views})))}
 	for name, want := range map[string]string{
@@ -73,7 +73,7 @@ func TestBackupListMergesFilesAndArchive(t *testing.T) {
 	before.Proven = time.Time{}
 	view, other := named("lab"), named("secret")
 	view.Verdict.Start, other.Verdict.Start = time.Now(), time.Now()
-	view.Backups = &fleet.Backups{State: backup.State{Count: 1}, OK: true, List: []store.Backup{proven}}
+	view.Backups = &fleet.Backups{Count: 1, OK: true, List: []store.Backup{proven}}
 	o := options(t, &stub{views: []fleet.View{view, other}})
 	o.Archive = recorded{[]store.Backup{{Time: day(5), Cluster: "lab", File: "d.db"}, before, {Time: day(1), Cluster: "lab", File: "a.db"}, {Time: day(2), Cluster: "secret"}}}
 	h := judge{t, forEverybody(newAPI(o))}

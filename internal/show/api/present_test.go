@@ -21,7 +21,7 @@ func TestLearnerDoesNotBlankClusterFigures(t *testing.T) {
 		v.Verdict.Members[1].Learner = learner
 		v.Disks = map[cluster.ID]cluster.Disk{1: {WALFsync: cluster.Known(0.002)}}
 		for _, op := range []string{observe.OpReadLinearizable, observe.OpWrite} {
-			v.Latency = append(v.Latency, fleet.Latency{Member: "a", Op: op, Latency: cluster.Latency{Quantiles: map[float64]float64{0.5: 0.002}}})
+			v.Latency = append(v.Latency, fleet.Latency{Member: "a", Op: op, Quantiles: map[float64]float64{0.5: 0.002}})
 		}
 
 		answer := answerOf(t, serve(t, &stub{views: []fleet.View{v}}), "/api/v1/metrics/current")
@@ -58,7 +58,7 @@ func TestMemberThatIsDownIsNotShownAsRunning(t *testing.T) {
 	for _, up := range []bool{true, false} {
 		v := withMembers("prod", "a")
 		v.Verdict.Members[0].Up = cluster.Known(up)
-		v.Digests = []fleet.Digest{{Member: "a", Digest: cluster.Digest{At: time.Now(), Values: []cluster.DigestValue{{Name: cluster.DigestStartTime, Value: 1e9}}}}}
+		v.Digests = []fleet.Digest{{Member: "a", At: time.Now(), Values: []cluster.DigestValue{{Name: cluster.DigestStartTime, Value: 1e9}}}}
 
 		if _, page, _ := get(serve(t, &stub{views: []fleet.View{v}}), "/clusters/prod/members/a"); strings.Contains(page, "Running for") != up {
 			t.Errorf("the member is up: %t, and its page says the opposite", up)

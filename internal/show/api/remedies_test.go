@@ -32,13 +32,13 @@ func (p *proposing) Report(name string) remedy.Report {
 	}
 	policy := config.BundledPolicies()[1]
 	policy.Mode = config.Approve
-	failed := []remedy.Outcome{{Attempt: ops.Attempt{Policy: policy.Name, Begun: time.Unix(2, 0), Ended: time.Unix(3, 0), Failure: "no root", Host: "other-host"}, Result: remedy.Failed}}
+	failed := []remedy.Outcome{{Policy: policy.Name, Begun: time.Unix(2, 0), Ended: time.Unix(3, 0), Failure: "no root", Host: "other-host", Result: remedy.Failed}}
 	locks := []ops.Holder{{ID: "1", Operation: "compact", By: "ann", Host: "gone", Since: time.Unix(4, 0)}}
-	record := remedy.Record{Record: ops.Record{Holders: locks}, Read: true}
+	record := remedy.Record{Holders: locks, Read: true}
 	return remedy.Report{Cluster: name, Failures: failed, Outcomes: failed, LeftBehind: locks, Unlock: "etcd-monitor ctl unlock", Record: record, Proposals: []remedy.Proposal{{
 		Unchecked: []string{"whether the members have the same data"},
 		Cluster:   name, Policy: policy, Since: time.Unix(1, 0), Command: "etcd-monitor ctl defrag", Failure: "no root",
-		Figures: []remedy.Figure{{Comparison: config.Comparison{Figure: "reclaimable", Limit: 0.3}, Value: cluster.Known(0.4), Member: "m1"}},
+		Figures: []remedy.Figure{{Figure: "reclaimable", Limit: 0.3, Value: cluster.Known(0.4), Member: "m1"}},
 		Plan:    ops.Plan{Operation: "defragment", Cluster: name, Steps: []ops.Step{}, LeftOut: []ops.LeftOut{}, Refusals: []string{}, Advice: []string{}},
 	}}}
 }

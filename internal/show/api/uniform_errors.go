@@ -16,7 +16,7 @@ import (
 func UniformErrors(prefix string, log *slog.Logger) func(http.Handler) http.Handler {
 	return func(next http.Handler) http.Handler {
 		uniform := withRequestID(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			held := &errorInterceptor{Recorder: httpserver.Recorder{ResponseWriter: w}}
+			held := &errorInterceptor{ResponseWriter: w}
 			held.serve(next, r, log)
 			if p := held.problem; p != nil {
 				p.response.Message = strings.TrimSpace(p.response.Message)

@@ -18,11 +18,11 @@ func TestReportDescribesBackupState(t *testing.T) {
 		"backups cannot be read: refused":    {Backups: &fleet.Backups{Failure: "refused"}},
 		"No backup was found":                {Backups: &fleet.Backups{OK: true}},
 		"runbook EtcdSnapshotNeverTaken":     {Backups: &fleet.Backups{OK: true}},
-		"a.db: it is empty":                  {Backups: &fleet.Backups{OK: true, State: backup.State{LeftOut: many}}},
-		"2 more":                             {Backups: &fleet.Backups{OK: true, State: backup.State{Unread: many}}},
-		"warning   records endanger k3s":     {Backups: &fleet.Backups{OK: true, State: backup.State{Hazards: []backup.Hazard{hazard}}}},
+		"a.db: it is empty":                  {Backups: &fleet.Backups{OK: true, LeftOut: many}},
+		"2 more":                             {Backups: &fleet.Backups{OK: true, Unread: many}},
+		"warning   records endanger k3s":     {Backups: &fleet.Backups{OK: true, Hazards: []backup.Hazard{hazard}}},
 
-		"etcd-monitor ctl snapshot check '/my snapshots/a'": {Backups: &fleet.Backups{OK: true, State: backup.State{Hazards: []backup.Hazard{hazard}}}},
+		"etcd-monitor ctl snapshot check '/my snapshots/a'": {Backups: &fleet.Backups{OK: true, Hazards: []backup.Hazard{hazard}}},
 	} {
 		var out strings.Builder
 		if err := Write(&out, "text", false, reportOf(checktest.Cluster{View: view})); err != nil || !strings.Contains(out.String(), want) {

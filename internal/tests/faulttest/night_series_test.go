@@ -343,7 +343,7 @@ func TestSimulatedSeriesMatchRecordedSeries(t *testing.T) {
 		r := readRecording(t, "testdata/recordings/"+name+".idle.gz")
 		variant{direct: true}.choose(r.series)
 		f.owner, f.from, f.to = "north", -nightPast, time.Hour
-		invented := night{setup: setup{exporters: 1, exporterRules: true, nativeRules: true}, faults: []fault{f}}.scrapes(0)
+		invented := night{exporters: 1, exporterRules: true, nativeRules: true, faults: []fault{f}}.scrapes(0)
 
 		for _, metric := range metrics {
 			if got, want := present(invented, metric, "north", 0), present(r.series, metric, "c1", r.faulty); !slices.Equal(got, want) {

@@ -54,8 +54,8 @@ func TestPlannedWorkSendsNothing(t *testing.T) {
 			fires []string
 		}{
 			{fires: []string{"EtcdMemberRestarting", "EtcdServerRestarting", "EtcdLeaderFlapping", "EtcdServerLeaderFlapping"}},
-			{away: 15 * time.Minute, variant: variant{direct: true, vanishing: true}, fires: []string{"EtcdNoFaultTolerance"}},
-			{away: 100 * time.Minute, variant: variant{direct: true}, fires: []string{"EtcdMemberDown", "EtcdServerMemberDown"}},
+			{away: 15 * time.Minute, direct: true, vanishing: true, fires: []string{"EtcdNoFaultTolerance"}},
+			{away: 100 * time.Minute, direct: true, fires: []string{"EtcdMemberDown", "EtcdServerMemberDown"}},
 		} {
 			fired, sent := w.replay(c.variant, c.away)
 			for _, name := range c.fires {

@@ -56,7 +56,7 @@ const faultLasts = 75 * time.Minute
 // nightOf returns a night with one fault, and with a loss of data that begins later and lasts as long.
 func nightOf(f fault, lostAt time.Duration, loss []trouble) night {
 	f.owner, f.from, f.to = "north", time.Minute, faultLasts
-	n := night{setup: setup{exporters: 1, exporterRules: true, nativeRules: true, busy: true}, faults: []fault{f}}
+	n := night{exporters: 1, exporterRules: true, nativeRules: true, busy: true, faults: []fault{f}}
 	for _, what := range loss {
 		n.faults = append(n.faults, fault{trouble: what, owner: "north", hit: []int{0}, from: lostAt, to: faultLasts})
 	}

@@ -30,7 +30,7 @@ func (s start) stops(version string) bool {
 
 	m := &host.Member{Version: version, Settings: host.NewSettings(words(s.flags), words(s.variables))}
 	if s.file != "" {
-		file := host.File{Path: host.Path{Name: "file", OnHost: "file"}}
+		file := host.File{Name: "file", OnHost: "file"}
 		keys, err := host.Keys("file", []byte(s.file))
 		if err != nil {
 			file.Invalid = err.Error()

@@ -189,7 +189,7 @@ func BackedUp(b fleet.Backups) Cluster {
 
 // BackupWithAge returns a backup state with a single backup of the given age.
 func BackupWithAge(age time.Duration) fleet.Backups {
-	return fleet.Backups{OK: true, State: backup.State{Count: 1, Last: Now.Add(-age)}}
+	return fleet.Backups{OK: true, Count: 1, Last: Now.Add(-age)}
 }
 
 func endangeredBackup() fleet.Backups {

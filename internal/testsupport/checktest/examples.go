@@ -23,7 +23,7 @@ const GiB = 1 << 30
 // Examples contains at least one example for each check that the exporter can report. The first example for a
 // check is the typical case.
 var Examples = []Example{
-	{check.NotObserved, Cluster{View: fleet.View{Verdict: cluster.Verdict{Cluster: "main"}}}, "has not been checked yet"},
+	{check.NotObserved, Cluster{Verdict: cluster.Verdict{Cluster: "main"}}, "has not been checked yet"},
 	{check.SplitBrain, Of(Healthy, reportsM2AsLeader, reportsM2AsLeader), "Two leaders are serving at the same time"},
 	{check.ClusterIDMismatch, Of(Healthy, Healthy, ofAnotherCluster), "belong to 2 different clusters"},
 	{check.NotEtcd, Of(kineEndpoint), "only emulates etcd"},

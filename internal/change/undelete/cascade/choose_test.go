@@ -185,7 +185,7 @@ func TestChooseRestoresCascadesInStages(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			selector, option, _ := strings.Cut(c.flags, " ")
 			parts := strings.Split(selector, "/")
-			r := Request{Selector: Selector{Namespace: parts[0], Resource: parts[1], Name: parts[2]}, Plane: kubernetes.ControlPlane{"/registry/"}, Force: option == "force"}
+			r := Request{Namespace: parts[0], Resource: parts[1], Name: parts[2], Plane: kubernetes.ControlPlane{"/registry/"}, Force: option == "force"}
 			r.Revision, _ = strconv.ParseInt(option, 10, 64)
 			r.Cluster, r.Backup = replay(c.script)
 

@@ -38,7 +38,7 @@ func readPieces(ctx context.Context, q querier, l *rollupLevel, rank int, ids []
 	pieces := make([]piece, 0, len(values))
 	for _, at := range slices.Sorted(maps.Keys(values)) {
 		step := period{from: at, to: at + max(l.step, 1)}
-		pieces = append(pieces, piece{segment: segment{period: step, level: l}, values: values[at], rank: rank})
+		pieces = append(pieces, piece{period: step, level: l, values: values[at], rank: rank})
 	}
 	return pieces, err
 }

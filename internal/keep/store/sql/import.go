@@ -210,7 +210,7 @@ func (in *importer) addValues(l *line) error {
 		return errors.New("the cluster field is missing")
 	}
 
-	m := pointRow{seriesKey: seriesKey{cluster: l.Cluster}, label: l.Name, at: l.Time.Unix()}
+	m := pointRow{cluster: l.Cluster, label: l.Name, at: l.Time.Unix()}
 	if l.Member != "" {
 		id, err := strconv.ParseUint(l.Member, 16, 64)
 		if err != nil || id == 0 {

@@ -199,7 +199,7 @@ func TestStreamEndsWhenClusterIsRemoved(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
 		f := &counted{}
-		p := &pages{Options: Options{Fleet: f}, live: newLiveViews(f), alerts: &alertCache{}}
+		p := &pages{Fleet: f, live: newLiveViews(f), alerts: &alertCache{}}
 		handler := httpserver.Handler(slog.New(slog.DiscardHandler), func(w http.ResponseWriter, r *http.Request) error {
 			return p.stream(w, r, feedOfCluster("prod", func(*fleet.View) ([]byte, error) { return []byte("prod"), nil }))
 		})

@@ -288,8 +288,8 @@ func TestBackupFactDescribesNewestBackup(t *testing.T) {
 	}{
 		{nil, " "},
 		{&fleet.Backups{Failure: "refused"}, unknown + " backups cannot be read: refused"},
-		{&fleet.Backups{OK: true, State: backup.State{LeftOut: []backup.Note{{Reason: backup.Incomplete}}}}, "none no backup found; 1 left out (incomplete)"},
-		{&fleet.Backups{OK: true, List: []store.Backup{last}, State: backup.State{Count: 1, Unread: []backup.Note{{Reason: backup.Archived}}}}, "3 hours ago 5.0 MiB; 1 not read (archived)"},
+		{&fleet.Backups{OK: true, LeftOut: []backup.Note{{Reason: backup.Incomplete}}}, "none no backup found; 1 left out (incomplete)"},
+		{&fleet.Backups{OK: true, List: []store.Backup{last}, Count: 1, Unread: []backup.Note{{Reason: backup.Archived}}}, "3 hours ago 5.0 MiB; 1 not read (archived)"},
 		{&fleet.Backups{OK: true}, "none no backup found"},
 		{&fleet.Backups{OK: true, List: []store.Backup{last}}, "3 hours ago 5.0 MiB"},
 		{&fleet.Backups{OK: true, Proof: true, List: []store.Backup{last, proven}}, "3 hours ago 5.0 MiB, not tested"},

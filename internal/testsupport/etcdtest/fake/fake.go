@@ -64,7 +64,7 @@ func Fleet(t testing.TB, clusters, n int) []*Cluster {
 
 func newCluster(t testing.TB, id uint64, n int) *Cluster {
 	t.Helper()
-	c := &Cluster{view: view{id: id, leader: memberID(0), term: 2, revision: 1}, changed: make(chan struct{})}
+	c := &Cluster{id: id, leader: memberID(0), term: 2, revision: 1, changed: make(chan struct{})}
 	for i := range n {
 		s, err := newServer(t, c, memberID(i), fmt.Sprintf("fake-%d", i))
 		if err != nil {
