@@ -261,10 +261,8 @@ func (w *simWorld) drawPolicy(i int) {
 	trigger := simTriggers[i]
 	p := simPolicy{
 		index: i, conditions: pick(w, simConditions[trigger]...),
-		Policy: config.Policy{
-			Name: trigger, Trigger: trigger, Action: []string{"repair_nospace", "defragment", "move_leader", "compact"}[i],
-			Mode: pick(w, "act", "act", "act", "act", "approve", "plan", "off"), MaxPerDay: pick(w, 1, 2, 1+w.rand.IntN(24), 11+w.rand.IntN(14)),
-		},
+		Name: trigger, Trigger: trigger, Action: []string{"repair_nospace", "defragment", "move_leader", "compact"}[i],
+		Mode: pick(w, "act", "act", "act", "act", "approve", "plan", "off"), MaxPerDay: pick(w, 1, 2, 1+w.rand.IntN(24), 11+w.rand.IntN(14)),
 	}
 
 	var err error
