@@ -31,7 +31,11 @@ func expectRefusedOnce(t *testing.T, endpoint, line, reason string) {
 
 	count := len(pattern.FindAllString(stdout+stderr, -1))
 	misplaced := !pattern.MatchString(stderr) && !strings.HasPrefix(line, "batch") // A batch reports errors in its results.
-	if code != cli.ExitFailed || count != 1 || misplaced {
+	want := cli.ExitFailed
+	if strings.HasPrefix(line, "ok-to-stop") && reason == "connection refused" {
+		want = 3 // Waiting may help.
+	}
+	if code != want || count != 1 || misplaced {
 		t.Errorf("%s: exit code %d, and %q appears %d times\nstdout: %s\nstderr: %s", line, code, reason, count, stdout, stderr)
 	}
 }
@@ -63,7 +67,7 @@ func TestRefusalIsPrintedOnce(t *testing.T) {
 		}
 	}
 
-	reasonWithoutQuorum := map[string]string{"cas": "has no leader"}
+	reasonWithoutQuorum := map[string]string{"cas": "has no leader", "ok-to-stop": "cannot spare one"}
 	needsNoQuorum := map[string]bool{"repair quorum": true, "snapshot save": true, "census": true}
 	for _, c := range commands() {
 		line := c.name + " " + inDir.Replace(commandSamples[c.name].args)

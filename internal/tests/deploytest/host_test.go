@@ -49,16 +49,17 @@ func TestDiagnoseAdviceRepairsBrokenDebianEtcd(t *testing.T) {
 	etcdtest.OK(t, buildtest.Compile(t.Context(), "go.etcd.io/etcd/etcdutl/v3", root+"/usr/local/bin/etcdutl"))
 
 	s := server{t: t, run: boot(t, root, "dpkg")}
-	healthy := func(texts ...string) {
+	running := func(texts ...string) {
 		t.Helper()
 		etcdtest.Eventually(t, startLimit, "etcd serves", func() bool { return s.sh("systemctl is-active etcd || true") == "active\n" })
-		nextSteps(t, s.sh(diagnoseHere), append(texts, "Debian's package", "There is a quorum")...)
+		nextSteps(t, s.sh(diagnoseHere), append(texts, "Debian's package")...)
 	}
+	healthy := func() { running("There is a quorum") }
 	s.sh("dpkg --force-depends --install /usr/local/etcd.deb && systemctl enable --now etcd")
 	healthy()
 
 	s.sh("echo ETCD_QUOTA_BACKEND_BYTES=8GB >>/etc/default/etcd")
-	healthy("will fail at its next start")
+	running("is degraded", "will fail at its next start")
 	s.sh("! systemctl restart etcd")
 	steps := nextSteps(t, s.sh(diagnoseHere), "cannot start: ETCD_QUOTA_BACKEND_BYTES (/etc/default/etcd:", "invalid value", "Its unit is failed")
 	s.sh("sed -i /8GB/d /etc/default/etcd\n" + steps)

@@ -52,7 +52,7 @@ func (k *controlPlane) accepts(t *testing.T) {
 	k.helm(t, "lint", "--strict", chart)
 	strict := []string{"--dry-run=server", "--validate=strict", "--namespace=kube-system"}
 	found, err := filepath.Glob("kubernetes/*.yaml")
-	if err != nil || len(found) != len(presets)+4 {
+	if err != nil || len(found) != len(presets)+3 {
 		t.Fatalf("%v, %v", found, err)
 	}
 	for _, file := range found {
