@@ -7,6 +7,7 @@ package main
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 
@@ -66,7 +67,11 @@ func validate(file string) error {
 		return err
 	}
 	var d dashboard.Dashboard
-	return d.UnmarshalJSONStrict(text)
+	err = d.UnmarshalJSONStrict(text)
+	if list, ok := errors.AsType[cog.BuildErrors](err); ok && len(list) == 0 {
+		return nil // The SDK returns its list of errors even if that is empty.
+	}
+	return err
 }
 
 // prometheusAnnotation lists the annotation fields of the Prometheus data source.
