@@ -9,7 +9,7 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 	"github.com/spf13/cobra"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/change/ctl"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/shellwords"
 )
 
 // lineFinder finds command lines in texts.
@@ -107,7 +107,7 @@ func argumentsIn(text string) []string {
 	if strings.HasPrefix(text[len(own):], ">") {
 		own = redirected.ReplaceAllString(own, "")
 	}
-	words, _, _ := ctl.SplitWords(own) // cannot fail: the pattern matches only closed quotes
+	words, _, _ := shellwords.Split(own) // cannot fail: the pattern matches only closed quotes
 	return words
 }
 

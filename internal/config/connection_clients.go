@@ -103,33 +103,6 @@ func (c Connection) needsServerName() bool {
 	return c.settings.TLS.ServerName != "" && !c.settings.TLS.InsecureSkipVerify
 }
 
-// Anonymous holds the beginnings of commands that query one URL without a login, which would need a quorum.
-type Anonymous struct {
-	Curl    string // a complete command that prints the member's metrics
-	Ctl     string
-	Etcdctl string
-}
-
-// Anonymous returns the commands for the URL in a shell function's first argument.
-func (c Connection) Anonymous() Anonymous {
-	words := lists.Map(c.tlsFiles(), func(file tlsFile) string { return " --" + file.flag + " " + display.ShellQuote(file.path) })
-	files := strings.Join(words, "")
-
-	url, ctl := `"$1/metrics"`, "etcd-monitor ctl"
-	if name := c.settings.TLS.ServerName; name != "" {
-		url = `--connect-to "::${1#*://}" "${1%%:*}://"` + display.ShellQuote(name) + "/metrics"
-		ctl += " " + flagWord(serverNameFlag, name)
-	}
-
-	curl := "curl -gsf -m 3 --noproxy '*' " + url + files
-	flags := ` --endpoints="$1"` + files
-	if c.settings.TLS.InsecureSkipVerify {
-		curl += " --insecure"
-		flags += " --" + skipVerifyFlag
-	}
-	return Anonymous{Curl: curl, Ctl: ctl + flags, Etcdctl: "etcdctl" + flags}
-}
-
 // tlsFile is a file for which ctl, diagnose, etcdctl and curl have the same flag.
 type tlsFile struct{ flag, path string }
 

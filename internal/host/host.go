@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -221,7 +222,7 @@ type Stored struct {
 	// These fields explain why etcd cannot start from the directory.
 	LogDamage, DatabaseDamage, Gap string
 	// Replay is a repair that loses no data, or nil if none is known.
-	Replay *Replay
+	Replay *step.Replay
 }
 
 // Connection describes how to connect to a member, using file paths on the host. If the endpoint does not use

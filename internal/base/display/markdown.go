@@ -35,10 +35,6 @@ func (it Item) writeMarkdown(b *strings.Builder) {
 
 	fmt.Fprintf(b, "* %s%s\n", it.Word, escapeListItem(it.Text))
 	for _, detail := range it.Details {
-		if IsBlock(detail) {
-			b.WriteString(codeBlock(detail))
-			continue
-		}
 		fmt.Fprintf(b, "  * %s\n", escapeListItem(detail))
 	}
 	if len(it.Commands) > 0 {

@@ -12,6 +12,10 @@ import (
 // evalArgsFlags makes a shell run its arguments as the lines of a script, which leaves stdin available for prompts.
 const evalArgsFlags = ` -euc 'eval "$(printf "%s\n" "$@")"' step`
 
+// controlEscapePattern matches the escape sequences that [ShellQuote] produces for control characters. They need $'...'
+// quoting, which dash does not support.
+var controlEscapePattern = lazyregexp.New(`\\(u[0-9a-f]{4}|x[0-9a-f]{2})`)
+
 // quotedText matches the parts of a command in which the shell sees no operators.
 var quotedText = lazyregexp.New(`\\.|'[^']*'|"(\\.|[^"\\])*"`)
 
@@ -24,9 +28,6 @@ func OneLine(command string) string {
 	switch {
 	case IsInstruction(command):
 		return strings.Join(lines, " ")
-	case IsBlock(command):
-		shell, _, _ := strings.Cut(command, heredocShellArgs)
-		return evalCommand(shell, lines[1:len(lines)-1])
 	case strings.Contains(command, evalArgsFlags): // The command is already OneLine output, e.g. from JSON.
 		return command
 	case needsBash:
@@ -45,6 +46,16 @@ func evalCommand(shell string, lines []string) string {
 		words = append(words, ShellQuote(line))
 	}
 	return strings.Join(words, " ")
+}
+
+// OneCommand returns a one-line command that runs the given ones in turn, and has the last one's exit status.
+// A word before it, such as sudo, applies to them all.
+func OneCommand(commands ...string) string {
+	script := strings.Join(commands, "; ")
+	if controlEscapePattern.MatchString(script) {
+		return "bash -c " + ShellQuote(script)
+	}
+	return "sh -c " + ShellQuote(script)
 }
 
 // OneLineEach applies [OneLine] to each command.

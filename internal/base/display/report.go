@@ -73,10 +73,7 @@ func (it Item) writeText(b *strings.Builder, paint func(string) string) {
 
 	fmt.Fprintf(b, "  %s%s\n", word, it.Text)
 	for _, line := range slices.Concat(it.Details, it.Commands) {
-		if !IsBlock(line) {
-			line = indent + line
-		}
-		fmt.Fprintln(b, line)
+		fmt.Fprintln(b, indent+line)
 	}
 	if it.Runbook != "" {
 		fmt.Fprintf(b, "%sRunbook: %s\n", indent, it.Runbook)

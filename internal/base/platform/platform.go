@@ -1,5 +1,5 @@
-// Package platform describes the platforms that run etcd, such as systemd or kubeadm, and generates the
-// shell commands for an operation on each of them.
+// Package platform describes the platforms that run etcd, such as systemd or kubeadm, and has their
+// commands and their own procedures.
 //
 // table.go has one row per platform, from which docs/platforms.md is generated. A Site (site.go)
 // combines a row with one member's actual paths. The package performs no I/O.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 )
 
 // Site is a platform together with one member's paths. Empty fields use the platform's defaults. The zero
@@ -21,11 +22,11 @@ type Site struct {
 	ServerConfig string
 	// WALDir is etcd's --wal-dir, if the member is known to have one.
 	WALDir string
-	// PlanID is the ID of the plan being printed, if any; see [Mark].
+	// PlanID is the ID of the plan being printed, if any.
 	PlanID string
 
-	observedForm Form
-	dataDirFlag  string // see [WithAssumedDataDir]
+	observedForm     Form
+	isDataDirAssumed bool // see [WithAssumedDataDir]
 }
 
 // UnknownHint is printed with the steps when the platform is unknown.
@@ -73,40 +74,16 @@ func (s Site) Status() []string { return s.fillPlaceholders(s.Name.platform().St
 // Log returns the commands that run etcd-monitor explain on the member's log.
 func (s Site) Log() []string { return s.fillPlaceholders(s.Name.platform().Log) }
 
-// Stop returns the commands that stop the member and keep it stopped. otherPods lists other static pods to
-// stop with it, by manifest name without .yaml.
-func (s Site) Stop(otherPods ...string) []string {
-	commands := slices.Concat(s.forPods(otherPods, parkManifest), s.fillPlaceholders(s.Name.platform().Stop))
-	if IsStaticPod(s) {
-		commands = append(commands, s.awaitPodExit())
+// Stop returns the commands that stop the member and keep it stopped.
+func (s Site) Stop() []string {
+	if IsStaticPod(s) { // Its manifest must be parked, and the pod awaited.
+		return []string{s.Step(step.Stop).Call()}
 	}
-	return commands
+	return s.fillPlaceholders(s.Name.platform().Stop)
 }
 
 // Start returns the commands that undo Stop. They do not wait for the member.
-func (s Site) Start(otherPods ...string) []string {
-	own, others := s.fillPlaceholders(s.Name.platform().Start), s.forPods(otherPods, unparkIfParked)
-	if len(others) > 0 { // An earlier attempt may have ended between two manifests.
-		own = s.fillPlaceholders([]string{"[ -e {parked} ] || test -e {manifest}", unparkIfParked})
-	}
-	return append(own, others...)
-}
-
-const unparkIfParked = "[ ! -e {parked} ] || " + unparkManifest
-
-// forPods expands command once for each of the given static pods. It returns nil unless the member is itself
-// a static pod.
-func (s Site) forPods(pods []string, command string) (commands []string) {
-	if s.Name.platform().Manifest == "" {
-		return nil
-	}
-
-	for _, pod := range pods {
-		other := Site{Name: s.Name, Manifest: path.Dir(s.manifest()) + "/" + pod + ".yaml"}
-		commands = append(commands, other.fillPlaceholders([]string{command})...)
-	}
-	return commands
-}
+func (s Site) Start() []string { return s.fillPlaceholders(s.Name.platform().Start) }
 
 func (s Site) unit() string { return cmp.Or(s.Unit, s.Name.platform().Unit) }
 
@@ -145,46 +122,13 @@ func (s Site) Restart() []string {
 	return slices.Concat(s.Stop(), s.Start())
 }
 
-// ForceNewCluster returns the commands that start the stopped member once with --force-new-cluster. They
-// remove the flag again even if the start fails. readyCheck is a command that succeeds once the member is
-// serving requests.
-func (s Site) ForceNewCluster(readyCheck string) []string {
-	start, _ := ForcedStart(s, readyCheck)
-	return start
-}
+// ReloadHint follows advice that changes a setting but has no commands.
+const ReloadHint = "After editing a systemd unit, run systemctl daemon-reload."
 
-// ForcedStart is like [Site.ForceNewCluster], but also returns the commands that remove the flag if those were killed.
-func ForcedStart(s Site, readyCheck string) (start, undo []string) {
-	switch p := s.Name.platform(); {
-	case p.Manifest != "" && s.ConfigFile == "":
-		// Removing the flag makes the kubelet restart the pod, so etcd must have started first. The kubelet
-		// does not report that, so poll readyCheck.
-		force := addForceFlag() + s.fillPlaceholders([]string{" {parked} > {manifest}"})[0]
-		return []string{
-			s.fillPlaceholders([]string{removeForceFlag})[0],
-			withCleanup(s.Start()[0], force, RetryLoop(readyCheck)),
-		}, s.fillPlaceholders([]string{"[ ! -e {manifest} ] || " + unparkIfParked})
-	case (p.Unit != "" || p.Manifest != "") && s.ConfigFile != "":
-		// First remove any force-new-cluster line, which may be set to false or left by an earlier attempt.
-		// Poll readyCheck too, because systemd considers a Type=simple unit started before etcd has read the
-		// file.
-		file := quoted(s.ConfigFile)
-		remove := "sed -i --follow-symlinks /^force-new-cluster:/d " + file
-		force := `sed -i --follow-symlinks "\$a force-new-cluster: true" ` + file
-		return []string{remove, withCleanup(remove, force, s.StartAndWait()[0], RetryLoop(readyCheck))}, []string{remove}
-	case p.Unit != "":
-		return s.forceUnit()
-	}
-	return []string{"# Start etcd with --force-new-cluster, for one start only: set " + Settings(s, "force-new-cluster=true") + ", and remove it afterwards."}, nil
-}
-
-// withCleanup returns a subshell that runs commands and then undo, even if the commands fail or are interrupted.
-func withCleanup(undo string, commands ...string) string {
-	lines := []string{"trap " + quoted(undo+" || exit 1") + " EXIT", "trap 'exit 1' HUP INT TERM"}
-	for _, command := range commands {
-		lines = append(lines, command+" || exit")
-	}
-	return "(\n" + strings.Join(display.Indented(lines...), "\n") + "\n)"
+// AfterEdit returns start for a member whose settings the operator may have just changed. Without a reload, systemd
+// would start the unit as it was before.
+func AfterEdit(start func(Site) []string) func(Site) []string {
+	return func(s Site) []string { return slices.Concat(s.Reload(), start(s)) }
 }
 
 // RetryLoop returns a shell loop that retries command for at least a minute, until it succeeds. On timeout it
@@ -194,19 +138,6 @@ func RetryLoop(command string) string {
 	return "(for _ in $(seq 60); do error=$(" + command + ` 2>&1 >/dev/null </dev/null) && exit; sleep 1; done; ` +
 		`printf 'The wait has timed out. %s\n' "$error" >&2; false)`
 }
-
-// Restore returns the platform's own procedure for restoring a backup. ok is false if the generic etcd
-// commands apply.
-func (s Site) Restore(file string) (_ display.Step, ok bool) {
-	return NativeRestore(s, Backup{File: file}, nil)
-}
-
-// Recover is like Restore, but for rebuilding the cluster from one member's data after the quorum is lost.
-func (s Site) Recover() (_ display.Step, ok bool) { return NativeRecovery(s, 0, Roles{}, nil) }
-
-// Replace returns the platform's own steps for replacing a member while the others have a quorum, or nil if the generic
-// etcd commands apply.
-func (s Site) Replace() []display.Step { return s.expandToSteps(s.Name.platform().Replace) }
 
 // Do returns a step with the commands for this site.
 func (s Site) Do(text string, commands func(Site) []string) display.Step {

@@ -3,62 +3,53 @@ package platform
 import (
 	"strings"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 )
 
-// IsStaticPod reports whether a manifest starts the member. Only then can [Site.Stop] stop other pods with it.
+// IsStaticPod reports whether a manifest starts the member.
 func IsStaticPod(s Site) bool { return s.Name.platform().Manifest != "" }
 
-// awaitPodExit returns a command that waits about a minute for the member to exit after its manifest was parked.
-func (s Site) awaitPodExit() string {
-	// Other pods have containers named etcd too. The kubelet gives a static pod a hash as its UID, which has no
-	// dashes. OpenShift's manifests bring their own UID.
-	label := `pod.uid": *"\w+"`
-	if s.Name == OpenShift {
-		label = `pod.namespace": *"openshift-etcd"`
-	}
-	isGone := "! crictl ps -q --name '^etcd$' | xargs -r crictl inspect | grep -Eq " + quoted(label)
+// A manifest is the operator's file, so it is changed line by line, and keeps its comments and its layout. \W matches
+// a quote.
+var (
+	commandKey = lazyregexp.New(`command:\s*$`)
+	listItem   = lazyregexp.New(`^ *- `)
+	// Outside the first item of a command, a path that ends in /etcd is usually a directory.
+	programAsFirstItem = lazyregexp.New(`^( *- +)\W?\S*/etcd\W?\s*(#.*)?$`)
+	programAsItem      = lazyregexp.New(`^( *- +)\W?(\S*bin/)?etcd\W?\s*(#.*)?$`)
+	programInBrackets  = lazyregexp.New(`(command"?: *\[ *\W?([^ ,]*/)?etcd[^\], ]?|^ *"(\S*bin/)?etcd") *([\],]|$)`)
+	programInShell     = lazyregexp.New(`((^ *|- \W?|exec |bin/)etcd) +(--|\\$)`)
 
-	await := func(condition string) string {
-		return "for _ in $(seq 60); do " + condition + " && exit; sleep 1; done; "
-	}
-	const giveUp = "echo 'etcd has not stopped. Check that the kubelet is running, and repeat the step.' >&2; false"
-	if s.DataDir == "" {
-		return "(" + await(isGone) + giveUp + ")"
-	}
+	forceFlagAsItem = lazyregexp.New(`(?m)^ *- +\W?--force-new-cluster.*\n?`)
+)
 
-	// The database's lock also reveals a container with another name. If the lock is free in the end, the remaining
-	// container belongs to a second static pod.
-	return "(db=" + quoted(s.DataDir+"/member/snap/db") + "; " +
-		await(isGone+` && { [ ! -e "$db" ] || flock -n "$db" true; }`) +
-		`[ -e "$db" ] && flock -n "$db" true && exit; ` + giveUp + ")"
+// WithoutForceFlag returns a manifest without the --force-new-cluster that an earlier attempt has left in it.
+func WithoutForceFlag(manifest string) string {
+	inline := strings.NewReplacer(`, "--force-new-cluster"`, "", "etcd --force-new-cluster ", "etcd ")
+	return inline.Replace(forceFlagAsItem.ReplaceAllString(manifest, ""))
 }
 
-// addForceFlag returns a command that prints a manifest with --force-new-cluster after etcd's program.
-func addForceFlag() string {
-	// Outside the first item of a command, a path that ends in /etcd is usually a directory. \W matches a quote.
-	const asItem = `etcd\W?\s*(#.*)?$/&\n\1--force-new-cluster/`
-	forms := []string{
-		`/command:\s*$/,/^ *- /s/^( *- +)\W?\S*\/` + asItem,
-		`s/^( *- +)\W?(\S*bin\/)?` + asItem,
-		`s/(command"?: *\[ *\W?([^ ,]*\/)?etcd[^], ]?|^ *"(\S*bin\/)?etcd") *([],]|$)/\1, "--force-new-cluster"\4/`, // in brackets
-		`s/((^ *|- \W?|exec |bin\/)etcd) +(--|\\$)/\1 --force-new-cluster \3/`,                                      // in a shell command
+// WithForceFlag returns a manifest with --force-new-cluster after etcd's program. ok is false if it has no such program.
+func WithForceFlag(manifest string) (_ string, ok bool) {
+	lines := strings.Split(WithoutForceFlag(manifest), "\n")
+
+	opensCommand := false // No item has followed the key of a command yet.
+	for i, line := range lines {
+		isFirstItem := opensCommand && listItem.MatchString(line)
+		opensCommand = commandKey.MatchString(line) || (opensCommand && !isFirstItem)
+
+		switch {
+		case strings.HasPrefix(strings.TrimLeft(line, " "), "#"):
+		case isFirstItem && programAsFirstItem.MatchString(line):
+			lines[i] += "\n" + programAsFirstItem.FindStringSubmatch(line)[1] + "--force-new-cluster"
+		case programAsItem.MatchString(line):
+			lines[i] += "\n" + programAsItem.FindStringSubmatch(line)[1] + "--force-new-cluster"
+		case programInBrackets.MatchString(line):
+			lines[i] = programInBrackets.ReplaceAllString(line, `$1, "--force-new-cluster"$4`)
+		default:
+			lines[i] = programInShell.ReplaceAllString(line, "$1 --force-new-cluster $3")
+		}
+		ok = ok || lines[i] != line
 	}
-	return Call("sed -E", `/^ *#/b;`+strings.Join(forms, ";t;"))
-}
-
-// removeForceFlag removes a flag that an earlier attempt has left in the parked manifest.
-const removeForceFlag = `sed -Ei --follow-symlinks ` +
-	`'/^ *- +\W?--force-new-cluster/d;s/, "--force-new-cluster"//;s/etcd --force-new-cluster /etcd /' {parked}`
-
-// RequireForceable returns script lines that fail if [Site.ForceNewCluster] could not add its flag to the member's
-// manifest. They change nothing, so they can run before the member is stopped.
-func RequireForceable(s Site) []string {
-	if !IsStaticPod(s) || s.ConfigFile != "" {
-		return s.requireNoForceFlag()
-	}
-
-	read := s.fillPlaceholders([]string{"(cat {manifest} 2>/dev/null || cat {parked})"})[0]
-	return []string{display.Require(read+" | "+addForceFlag()+" | grep -q '^[^#]*--force-new-cluster'",
-		"Cannot add a flag to "+s.manifest()+". Give the container a command, as a list whose first item is the etcd program, and repeat the step.")}
+	return strings.Join(lines, "\n"), ok
 }

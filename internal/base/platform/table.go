@@ -2,6 +2,7 @@ package platform
 
 import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 )
 
 // DefaultDataDir is etcd's data directory on most platforms.
@@ -9,36 +10,6 @@ const DefaultDataDir = "/var/lib/etcd"
 
 // Parked is the directory that static pod manifests are moved to in order to stop their pods.
 const Parked = "/root"
-
-// These commands move a manifest to the [Parked] directory and back. A failed earlier attempt may have moved
-// it there already. A file of the same name is kept, because it may be the operator's own copy.
-const (
-	parkManifest   = "[ ! -e {manifest} ] || mv {manifest} " + Parked + " --backup=numbered"
-	unparkManifest = "mv {parked} {manifests}"
-)
-
-// Placeholders in a platform's own procedures, which expandCommand expands into script lines.
-const (
-	beforeAnyChange = "{before any change}" // skips the part if the plan has gone further on this machine
-	onSurvivor      = "{on survivor}"       // fails on the other machines of a recovery
-	beginReset      = "{begin reset}"       // lets the part run once, and only on the survivor
-	beginRejoin     = "{begin rejoin}"      // lets the part run once, and not on the survivor
-	recordReset     = "{reset}"             // records that [Change]
-	recordRejoin    = "{rejoined}"          // records that [Change]
-
-	recordResetStart  = "{started after reset}"  // see [Change.RecordStart]
-	recordRejoinStart = "{started after rejoin}" // see [Change.RecordStart]
-
-	moveDBAside         = "{move db}"      // moves the data of k3s or RKE2 aside
-	requireRestoreSpace = "{room beside}"  // checks for space to restore next to the old data
-	requireReplaceSpace = "{room instead}" // checks for space to restore after the old data is moved out
-	requireSpaceInCwd   = "{room here}"    // checks that the database fits into the current directory
-
-	requireBackup         = "{same backup}"       // checks that the machine has the backup that the plan is based on
-	verifyBackupIfPresent = "{no other backup}"   // checks the backup file if this machine has one
-	requireCopy           = "{intact copy}"       // checks the ./db file that an earlier part downloaded
-	keepEarlierCopy       = "{keep earlier copy}" // moves aside the ./db file that an earlier attempt downloaded
-)
 
 const defaultManifest = "/etc/kubernetes/manifests/etcd.yaml"
 
@@ -179,8 +150,7 @@ func systemdPlatform(p Platform) Platform {
 // staticPodPlatform fills in the commands for a platform that runs etcd as a static pod.
 func staticPodPlatform(p Platform) Platform {
 	p.Status = []string{"crictl ps -a --name etcd"}
-	p.Stop = []string{parkManifest} // Site.Stop adds the wait.
-	p.Start, p.Resume = []string{unparkManifest}, kubeletRestartNote
+	p.Start, p.Resume = []string{"mv {parked} {manifests}"}, kubeletRestartNote // See Site.Stop for the way there.
 	return p
 }
 
@@ -198,7 +168,7 @@ func rancherPlatform(own Platform) Platform {
 
 	// Without --etcd-s3=false, a server configured for S3 would look for the file in the bucket.
 	p.Restore = rancherReset(p, "Reset the cluster to the backup. If the reset fails because the old data is damaged, move db/etcd aside and try again.",
-		" --cluster-reset-restore-path={file} --etcd-s3=false", requireRestoreSpace)
+		" --cluster-reset-restore-path={file} --etcd-s3=false", step.RoomBeside)
 	p.Recover = rancherReset(p, "Reset the cluster on the server with the latest data. That data is kept.", "")
 	p.Replace = rancherReplace(p)
 	return p

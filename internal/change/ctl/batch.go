@@ -15,6 +15,7 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/shellwords"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 )
@@ -191,7 +192,7 @@ func readBatchText(from io.Reader) (string, error) {
 // lines yields the commands. A syntax error comes with the number of its line, and ends them.
 func (f *batchFile) lines(yield func(BatchLine, error) bool) {
 	for rest, n := f.text, 1; rest != ""; {
-		words, length, err := SplitWords(rest)
+		words, length, err := shellwords.Split(rest)
 		next := n + strings.Count(rest[:length], "\n")
 		if err != nil {
 			yield(BatchLine{Line: next}, err)

@@ -84,6 +84,7 @@ func commands() []command {
 			name: "snapshot restore", help: snapshotRestoreHelp, add: addSnapshotRestore, printsScript: true,
 			example: "etcd-monitor ctl snapshot restore /backups/east.db",
 		},
+		{name: "step", help: stepHelp, add: addStep, offline: true},
 		{
 			name: "census", help: censusHelp, add: addCensus,
 			example: "etcd-monitor ctl census /backups/east.db",

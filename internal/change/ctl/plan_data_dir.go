@@ -3,7 +3,6 @@ package ctl
 import (
 	"context"
 	"fmt"
-	"os"
 	"slices"
 
 	"github.com/alecthomas/kingpin/v2"
@@ -17,7 +16,7 @@ import (
 )
 
 // This file chooses the data directory of a plan, and compares it with this host. A restore into a directory that etcd
-// does not use succeeds, and changes nothing. The steps check again on each machine; see [platform.RequireDataDir].
+// does not use would succeed, and change nothing. So each step looks at its own machine too.
 
 // dataDirFlag is the flag for the members' data directory.
 type dataDirFlag struct {
@@ -27,7 +26,7 @@ type dataDirFlag struct {
 
 func addDataDirFlag(cmd *kingpin.CmdClause, name, help string) *dataDirFlag {
 	f := &dataDirFlag{name: "--" + name}
-	cmd.Flag(name, help+" With --local or --platform, the default is the member's or the platform's data directory.").
+	cmd.Flag(name, help+" Without this flag, each step uses the one that etcd's settings name on its machine.").
 		Default(defaultDataDir).IsSetByUser(&f.given).StringVar(&f.typed)
 	return f
 }
@@ -40,7 +39,7 @@ func (f *dataDirFlag) applyTo(site platform.Site) platform.Site {
 	}
 
 	site.DataDir = site.Data()
-	return platform.WithAssumedDataDir(site, f.name)
+	return platform.WithAssumedDataDir(site)
 }
 
 // hostDirectories holds what this host says about the data directory of a plan.
@@ -50,43 +49,35 @@ type hostDirectories struct {
 	members []*host.Member
 }
 
-// checkDataDir returns a warning for the outline if a planned member on this host uses another directory, and none
-// uses the planned one. If mustMatch is true, that is an error instead, unless the user has chosen the directory or the
-// member may be another.
-func (t *target) checkDataDir(ctx context.Context, planned []backup.Member, mustMatch bool) (notes []string, _ error) {
+// checkDataDir handles a planned member on this host that uses another directory, while none uses the planned one. It
+// returns a warning for the outline if the plan's directory must stand. Otherwise it puts the member's into site, for
+// the machines whose settings a step cannot read. isFinal is true if no step will look at its machine.
+func (t *target) checkDataDir(ctx context.Context, site *platform.Site, planned []backup.Member, isFinal bool) (notes []string) {
 	dirs := t.directories
 	var other *host.Member
 	var address string
 	for _, m := range dirs.members {
 		switch url := plannedURLOf(ctx, m, planned); {
 		case url == "":
-		case sameDirectory(m.Site.DataDir, dirs.planned):
-			return nil, nil
+		case local.SameDirectory(m.Site.DataDir, dirs.planned):
+			return nil
 		case m.Wanted || m.Process != nil:
 			other, address = m, url
 		}
 	}
 	if other == nil {
-		return nil, nil
+		return nil
 	}
 
-	problem := fmt.Sprintf("etcd on this host keeps its data in %s, but the plan is for %s", other.Site.DataDir, dirs.planned)
-	remedy := dirs.flag.name + "=" + display.ShellQuote(other.Site.DataDir)
-	isCertain := !dirs.flag.given && !etcd.Loopback(address) // Any host has a loopback address.
-	if mustMatch && isCertain {
-		return nil, fmt.Errorf("%s: repeat the command with %s, or with the directory that etcd will start from", problem, remedy)
+	if !dirs.flag.given && !isFinal && !etcd.Loopback(address) { // Any host has a loopback address.
+		site.DataDir = other.Site.DataDir
+		return nil
 	}
-	return []string{t.planWarning(problem + ". Unless etcd is to move, use " + remedy)}, nil
-}
-
-// sameDirectory reports whether two paths lead to one directory, through links or a bind mount. It need not exist.
-func sameDirectory(a, b string) bool {
-	first, errA := os.Stat(a)
-	second, errB := os.Stat(b)
-	if errA == nil && errB == nil {
-		return os.SameFile(first, second)
+	if !dirs.flag.given && !isFinal && other.Definition != "" { // The step will find that.
+		return nil
 	}
-	return resolvePath(a) == resolvePath(b)
+	return []string{t.planWarning(fmt.Sprintf("etcd on this host keeps its data in %s, but the plan is for %s. Unless etcd is to move, use %s=%s",
+		other.Site.DataDir, dirs.planned, dirs.flag.name, display.ShellQuote(other.Site.DataDir)))}
 }
 
 // plannedURLOf returns a peer URL that m shares with a planned member. It returns "" if there is none, or if m's data

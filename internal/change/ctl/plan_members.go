@@ -4,11 +4,9 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"net"
 	"net/netip"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
@@ -44,7 +42,7 @@ func (t *target) checkMembers(ctx context.Context, planned plannedMembers) (note
 	}
 
 	local.ReadMemberList(ctx, t.ownMember)
-	fit := hostFit{member: t.ownMember, addresses: t.ownAddresses, lookUp: newLookUp(ctx)}
+	fit := hostFit{member: t.ownMember, addresses: t.ownAddresses, lookUp: local.NewLookUp(ctx)}
 	problem, fatal := fit.check(planned.list)
 	if problem == "" {
 		return notes, nil
@@ -64,28 +62,6 @@ func (t *target) planWarning(text string) string {
 		fmt.Fprint(t.stderr, shellComment("etcd-monitor: warning: "+text))
 	}
 	return "Warning: " + text
-}
-
-// lookUpTimeout is short, because DNS may depend on the cluster that is down.
-const lookUpTimeout = 2 * time.Second
-
-// newLookUp returns a function that resolves each name once. It returns nothing for a name that does not resolve.
-func newLookUp(ctx context.Context) func(string) []netip.Addr {
-	known := map[string][]netip.Addr{}
-	return func(name string) []netip.Addr {
-		if addresses, ok := known[name]; ok {
-			return addresses
-		}
-
-		limited, cancel := context.WithTimeout(ctx, lookUpTimeout)
-		defer cancel()
-		addresses, _ := net.DefaultResolver.LookupNetIP(limited, "ip", name) // The caller treats no address as unknown.
-		for i, address := range addresses {
-			addresses[i] = address.Unmap().WithZone("")
-		}
-		known[name] = addresses
-		return addresses
-	}
 }
 
 // hostFit compares member lists with a member on this host.

@@ -13,7 +13,9 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/recovery"
@@ -30,11 +32,11 @@ const repairQuorumHelp = "Print how to recover a cluster that has lost its quoru
 	"Compares running members, data directories and backups, then shows what would be lost and the commands for each step. Changes nothing."
 
 type repairQuorum struct {
-	target                       *target
-	directories, backups         []string
-	use, dataDir, initialCluster string
-	kubernetes                   string
-	out                          scriptDir
+	target               *target
+	directories, backups []string
+	use, initialCluster  string
+	kubernetes           string
+	out                  scriptDir
 
 	notes []string // lines for the outline, set by plan
 }
@@ -47,7 +49,7 @@ func addRepairQuorum(cmd *kingpin.CmdClause, t *target) cli.Action {
 		PlaceHolder("FILE").StringsVar(&q.backups)
 	cmd.Flag("use", "Running member, data directory or backup to recover from. Default: the source that loses the least data.").
 		PlaceHolder("SOURCE").StringVar(&q.use)
-	dataDir := addDataDirFlag(cmd, "member-data-dir", "Path to etcd's data directory on the members, used in the printed commands.")
+	dataDir := addDataDirFlag(cmd, "member-data-dir", "Path to etcd's data directory on the members.")
 	addInitialClusterFlag(cmd, &q.initialCluster)
 	addKubernetesFlag(cmd, &q.kubernetes)
 	q.out.addFlag(cmd)
@@ -63,13 +65,12 @@ func addRepairQuorum(cmd *kingpin.CmdClause, t *target) cli.Action {
 			return err
 		}
 
-		q.dataDir = site.DataDir
 		return q.run(ctx, site, stdout, stderr)
 	}
 }
 
 func (q *repairQuorum) run(ctx context.Context, site platform.Site, stdout, stderr io.Writer) error {
-	r, err := q.plan(ctx, site, stderr)
+	r, err := q.plan(ctx, &site, stderr)
 	if err != nil {
 		return err
 	}
@@ -79,35 +80,31 @@ func (q *repairQuorum) run(ctx context.Context, site platform.Site, stdout, stde
 		q.notes = append(q.notes, q.target.checkEtcdutl(ctx, withoutBump)...)
 	}
 
-	warnings := shellComment("What would be lost: " + r.Lost)
+	toCopy := ""
 	if r.Restore != nil {
-		s := snapshotRestore{target: q.target, file: r.Restore.File, members: r.Restore.Members, dataDir: q.dataDir, kubernetes: q.kubernetes}
-		restore, err := s.plan(ctx, stderr)
+		s := snapshotRestore{target: q.target, file: r.Restore.File, members: r.Restore.Members, kubernetes: q.kubernetes}
+		restore, err := s.plan(ctx, site, stderr)
 		if err != nil {
 			return err
 		}
-		restore.Guard = r.Restore.Guard
+		restore.Quorum = r.Restore.Quorum
 		restore.Ctl, restore.WithoutBump = r.Restore.Ctl, withoutBump
 
 		steps, err := restore.Steps()
 		if err != nil {
 			return err
 		}
-		placed, err := restoreSteps(site, restore)
-		if err != nil {
-			return err
-		}
-		r.Steps, r.SiteSteps = append(r.Steps, steps...), append(r.SiteSteps, placed...)
-		warnings += formatFileToCopy(site, restore)
+		r.Steps, toCopy = append(r.Steps, steps...), formatFileToCopy(restore)
 	}
 
+	plan := printedPlan{site: site, steps: r.Steps, lost: r.LostOutline, notes: q.notes}
 	switch {
 	case q.target.output == "json":
-		err = printJSON(stdout, withOneLineCommands(r))
-	case q.out.given && len(r.SiteSteps) > 0:
-		err = q.out.writeSteps(stdout, r.LostOutline, warnings, site, r.SiteSteps, q.notes...)
+		err = q.printJSON(stdout, site, r)
+	case q.out.given && len(r.Steps) > 0:
+		err = q.out.write(stdout, plan, shellComment("What would be lost: "+r.Lost)+toCopy)
 	default:
-		_, err = io.WriteString(stdout, formatSteps(r.LostOutline, formatRecovery(&r), site, r.SiteSteps, q.notes...))
+		_, err = io.WriteString(stdout, plan.asCommands(formatRecovery(&r)+toCopy))
 	}
 	if len(r.Refusals) > 0 {
 		return errors.Join(err, errors.New(strings.Join(r.Refusals, "; ")))
@@ -115,13 +112,11 @@ func (q *repairQuorum) run(ctx context.Context, site platform.Site, stdout, stde
 	return err
 }
 
-func (q *repairQuorum) plan(ctx context.Context, site platform.Site, stderr io.Writer) (none recovery.Recovery, err error) {
-	request := recovery.Request{Site: site, WithoutBump: q.target.commandWithoutBump("repair quorum")}
+// plan may correct the data directory in site.
+func (q *repairQuorum) plan(ctx context.Context, site *platform.Site, stderr io.Writer) (none recovery.Recovery, err error) {
+	request := recovery.Request{Site: *site, WithoutBump: q.target.commandWithoutBump("repair quorum")}
 	if q.kubernetes != keepRevision {
 		request.RaiseTo = snapshot.BumpAt(time.Now(), 0)
-	}
-	if request.DataDir, err = parseDataDir("--member-data-dir", q.dataDir); err != nil {
-		return none, err
 	}
 	if request.Members, err = parseInitialCluster(q.initialCluster); err != nil {
 		return none, err
@@ -130,7 +125,7 @@ func (q *repairQuorum) plan(ctx context.Context, site platform.Site, stderr io.W
 		return none, err
 	}
 
-	files, err := recovery.Open(ctx, site, q.directories, q.backups)
+	files, err := recovery.Open(ctx, *site, q.directories, q.backups)
 	if err != nil {
 		return none, err
 	}
@@ -150,14 +145,19 @@ func (q *repairQuorum) plan(ctx context.Context, site platform.Site, stderr io.W
 	}
 
 	request.Facts, request.Files, request.Difference = facts, files.Sources, recovery.NewDifferenceFunc(ctx, c)
-	request.Use, request.Command = q.use, q.commandLine(facts.Ctl(nil))
+	request.Use, request.Command = q.use, q.commandLine(facts.Ctl(nil), *site)
 	if m := q.target.ownMember; m != nil {
 		request.Peers = host.PeersInSettings(m)
 	}
 
 	r := recovery.Plan(request)
-	if len(r.Refusals) == 0 {
-		q.checkMembers(ctx, site, &r)
+	if len(r.Refusals) == 0 && !platform.HasOwnProcedures(*site) { // Such a platform chooses the addresses itself.
+		q.notes = append(q.notes, q.target.checkDataDir(ctx, site, r.Voters, false)...)
+		if site.DataDir != request.Site.DataDir {
+			request.Site = *site
+			r = recovery.Plan(request)
+		}
+		q.checkMembers(ctx, request, &r)
 	}
 	if !cluster.IsTrue(facts.HasQuorum) {
 		q.askPeers(ctx, c.Settings(), request.Peers, &r)
@@ -166,32 +166,65 @@ func (q *repairQuorum) plan(ctx context.Context, site platform.Site, stderr io.W
 }
 
 // checkMembers notes the members of the plan, and refuses it if they do not fit this host.
-func (q *repairQuorum) checkMembers(ctx context.Context, site platform.Site, r *recovery.Recovery) {
-	_, isNative := site.Recover() // Such a platform chooses the addresses itself.
-	if isNative {
-		return
-	}
-
-	// A survivor's data may be anywhere, so its steps decide on their own machine.
-	warnings, err := q.target.checkDataDir(ctx, r.Voters, r.Restore != nil && q.target.output != "json")
-	var notes []string
+func (q *repairQuorum) checkMembers(ctx context.Context, request recovery.Request, r *recovery.Recovery) {
+	err := q.checkPeerURLs(request, r)
 	if err == nil && r.VotersFrom != nil {
+		var notes []string
 		notes, err = q.target.checkMembers(ctx, plannedMembers{
 			list: r.Voters, origin: r.VotersFrom.String(), survivor: r.Founder, fromOwnData: r.Restore == nil,
 		})
+		q.notes = append(notes, q.notes...)
 	}
+
 	if err != nil {
 		r.Refusals = append(r.Refusals, err.Error())
-		r.Steps, r.SiteSteps, r.Restore = []platform.ManualStep{}, nil, nil
+		r.Steps, r.Restore = []step.Entry{}, nil
 	}
-	q.notes = slices.Concat(q.notes, notes, warnings)
+}
 
+// checkPeerURLs refuses to carry a peer URL into the new cluster that the other machines cannot reach. It may well have
+// cost the quorum. It only warns if the operator has given the members, or if the plan keeps the cluster as it is.
+func (q *repairQuorum) checkPeerURLs(request recovery.Request, r *recovery.Recovery) error {
 	isLocal := func(m backup.Member) bool { return cluster.AllLocal(m.PeerURLs) }
 	spansMachines := slices.ContainsFunc(r.Listed, func(m cluster.ListedMember) bool { return !cluster.AllLocal(m.PeerURLs) })
-	if i := slices.IndexFunc(r.Voters, isLocal); i >= 0 && spansMachines {
-		q.notes = append(q.notes, q.target.planWarning("this plan keeps the peer URL "+cluster.SafeEndpoint(r.Voters[i].PeerURLs[0])+
-			", which other machines cannot reach, so a voting member there would cost the quorum again. Give another with --initial-cluster."))
+	i := slices.IndexFunc(r.Voters, isLocal)
+	if i < 0 || !spansMachines {
+		return nil
 	}
+
+	problem := "the peer URL " + cluster.SafeEndpoint(r.Voters[i].PeerURLs[0]) +
+		", which other machines cannot reach, so a voting member there would cost the quorum again"
+	if len(request.Members) > 0 || (r.Founder == "" && r.Restore == nil) {
+		q.notes = append(q.notes, q.target.planWarning("this plan keeps "+problem+"."))
+		return nil
+	}
+
+	reachable := slices.Clone(r.Voters)
+	for j, m := range reachable {
+		if isLocal(m) {
+			reachable[j].PeerURLs = []string{likelyPeerURL(m, r.Listed)}
+		}
+	}
+	command := request.Command + " --initial-cluster=" + display.ShellQuote(snapshot.InitialCluster(reachable))
+	if q.use != "" {
+		command += " --use=" + display.ShellQuote(q.use)
+	}
+	return fmt.Errorf("%s has %s. Give the address on which it listens for peers, or repeat the old one to keep it: %s",
+		cluster.SafeLabel(r.Voters[i].Name), problem, command)
+}
+
+// likelyPeerURL returns the peer URL of a member on the host at which it serves clients. If that is unknown, the result
+// is a placeholder that fails if it is pasted as it is.
+func likelyPeerURL(m backup.Member, listed []cluster.ListedMember) string {
+	old := lists.First(listed, func(l cluster.ListedMember) bool { return slices.Equal(l.PeerURLs, m.PeerURLs) })
+	peer, peerErr := host.ParseURL(m.PeerURLs[0])
+	client, clientErr := host.ParseURL(lists.First(old.ClientURLs, func(url string) bool { return !cluster.IsLocal(url) }))
+	if peerErr != nil || clientErr != nil || peer.Unix() {
+		return "URL"
+	}
+
+	peer.Host = client.Host
+	return peer.String()
 }
 
 // askPeers warns if peers in this host's settings have a quorum. The steps ask again, and then demand a confirmation.
@@ -229,7 +262,7 @@ func (q *repairQuorum) fetchBackups(ctx context.Context, stderr io.Writer) (err 
 }
 
 // commandLine reconstructs the current command line, omitting --use.
-func (q *repairQuorum) commandLine(ctl string) string {
+func (q *repairQuorum) commandLine(ctl string, site platform.Site) string {
 	words := []string{ctl, "repair quorum"}
 	add := func(flag string, values ...string) {
 		for _, value := range values {
@@ -239,8 +272,8 @@ func (q *repairQuorum) commandLine(ctl string) string {
 
 	add("--data-dir", q.directories...)
 	add("--snapshot", q.backups...)
-	if q.target.directories.flag.given || q.dataDir != defaultDataDir {
-		add("--member-data-dir", q.dataDir)
+	if q.target.directories.flag.given { // Otherwise each step finds its own.
+		add("--member-data-dir", site.DataDir)
 	}
 	if q.initialCluster != "" {
 		add("--initial-cluster", q.initialCluster)
@@ -254,16 +287,20 @@ func (q *repairQuorum) commandLine(ctl string) string {
 	return strings.Join(words, " ")
 }
 
-// withOneLineCommands returns a copy of r with each command on a single line, for JSON output. SiteSteps is left alone
-// because [display.Step] does this when it is marshalled.
-func withOneLineCommands(r recovery.Recovery) recovery.Recovery {
-	r.Choices = display.OneLineEach(r.Choices)
-	r.Steps = slices.Clone(r.Steps)
-	for i, step := range r.Steps {
-		r.Steps[i].Commands = display.OneLineEach(step.Commands)
-		r.Steps[i].Kubeadm = display.OneLineEach(step.Kubeadm)
+func (q *repairQuorum) printJSON(stdout io.Writer, site platform.Site, r recovery.Recovery) error {
+	if len(r.Steps) > 0 && !site.Known() {
+		q.target.planWarning(platform.UnknownHint)
 	}
-	return r
+
+	r.Choices = display.OneLineEach(r.Choices)
+	return printJSON(stdout, RecoveryResult{Recovery: r, PlatformSteps: r.Steps})
+}
+
+// RecoveryResult is the JSON output of repair quorum.
+type RecoveryResult struct {
+	recovery.Recovery
+
+	PlatformSteps []step.Entry `json:"platform_steps,omitempty"` // the same as Steps
 }
 
 func formatRecovery(r *recovery.Recovery) string {
@@ -272,10 +309,10 @@ func formatRecovery(r *recovery.Recovery) string {
 		b.WriteString(shellComment("What is left of cluster " + r.Cluster + ", by raft index:\n" + formatSources(r.Sources)))
 	}
 	if r.Lost != "" {
-		b.WriteString("\n" + shellComment("What would be lost: "+r.Lost))
+		b.WriteString(shellComment("What would be lost: " + r.Lost))
 	}
-	if len(r.SiteSteps) > 0 {
-		b.WriteString("\n" + shellComment("To prevent a repeat, run three or five voting members that share no host, disk or power supply, "+
+	if len(r.Steps) > 0 {
+		b.WriteString(shellComment("To prevent a repeat, run three or five voting members that share no host, disk or power supply, " +
 			"replace a failed member promptly, and schedule backups."))
 	}
 	if len(r.Choices) > 0 {

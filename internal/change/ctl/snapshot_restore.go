@@ -26,12 +26,12 @@ const snapshotRestoreHelp = "Print the commands to run on each member to restore
 	"The members are taken from the backup, unless --initial-cluster is given."
 
 type snapshotRestore struct {
-	target                               *target
-	file, dataDir, initialCluster, token string
-	out                                  scriptDir
-	kubernetes                           string
-	members                              []backup.Member // if empty, the backup's own members are used
-	oldMembers                           []backup.Member // the backup's own members, set by plan; nil if they are unknown
+	target                      *target
+	file, initialCluster, token string
+	out                         scriptDir
+	kubernetes                  string
+	members                     []backup.Member // if empty, the backup's own members are used
+	oldMembers                  []backup.Member // the backup's own members, set by plan; nil if they are unknown
 }
 
 func addSnapshotRestore(cmd *kingpin.CmdClause, t *target) cli.Action {
@@ -52,7 +52,6 @@ func addSnapshotRestore(cmd *kingpin.CmdClause, t *target) cli.Action {
 			return err
 		}
 
-		s.dataDir = site.DataDir
 		return s.run(ctx, site, stdout, stderr)
 	}
 }
@@ -64,61 +63,69 @@ func (s *snapshotRestore) run(ctx context.Context, site platform.Site, stdout, s
 
 	named, isNamed := s.clusterForLastStep(ctx, stderr)
 
-	r, err := s.plan(ctx, stderr)
+	r, err := s.plan(ctx, site, stderr)
 	if err != nil {
 		return err
 	}
-	notes, err := s.checkMembers(ctx, site, r)
+	notes, err := s.checkMembers(ctx, &r)
 	if err != nil {
 		return err
 	}
 
-	_, isNative := site.Restore(r.File)
-	runsEtcdutl := !isNative || s.target.output == "json"
+	isJSON := s.target.output == "json"
 	r.WithoutBump = s.target.commandWithoutBump("snapshot restore", display.ShellQuote(s.file))
-	if runsEtcdutl && r.Bump > 0 {
+	if r.RaisesRevision() && (isJSON || !platform.HasOwnProcedures(site)) {
 		notes = append(notes, s.target.checkEtcdutl(ctx, r.WithoutBump)...)
 	}
-
-	// A script written for etcdutl would assume that the restore has happened. It may discard stdout, and the
-	// exit code must stay 0 for compatibility, so warn on stderr. The warning is a shell comment in case both
-	// streams are piped to a shell.
-	if !s.out.given { // etcdutl has no such flag.
-		defer fmt.Fprintf(stderr, "# etcd-monitor: warning: NOTHING WAS RESTORED to %q. "+
-			"Run the printed commands; in a script, use etcdutl snapshot restore.\n", s.dataDir)
-	}
-
-	if s.target.output == "json" {
-		commands, err := r.Commands()
-		if err != nil {
-			return err
-		}
-		byMember := map[string]string{}
-		for i, m := range r.Members {
-			command := commands[i]
-			if r.UnpackCommand != "" {
-				command = r.UnpackLine() + " && " + command
-			}
-			byMember[m.Name] = display.OneLine(command)
-		}
-		return json.NewEncoder(stdout).Encode(byMember)
-	}
-
 	if isNamed {
 		r.Ctl, r.CtlIsLocal = s.ctlAfter(named, r.Members), s.target.local
 	}
-	steps, err := restoreSteps(site, r)
+
+	if isJSON {
+		err = printRestoreCommands(stdout, r)
+	} else {
+		err = s.printSteps(stdout, r, notes)
+	}
+	if err != nil || s.out.given { // etcdutl has no such flag.
+		return err
+	}
+
+	// A script that was written for etcdctl or etcdutl would go on to start an empty etcd. It may discard stdout, and both
+	// streams may be piped to a shell.
+	warning := fmt.Errorf("NOTHING WAS RESTORED to %q. Run the printed commands; in a script, use etcdutl snapshot restore", site.DataDir)
+	fmt.Fprintf(stderr, "# etcd-monitor: warning: %v.\n", warning)
+	if expectsRestore := s.target.directories.flag.given && !s.target.local && s.target.platform == "" && !isJSON; expectsRestore {
+		return cli.ExitError(exitNotDone, cli.LoggedError(warning))
+	}
+	return nil
+}
+
+func printRestoreCommands(stdout io.Writer, r snapshot.Restore) error {
+	commands, err := r.Commands()
 	if err != nil {
 		return err
 	}
 
-	lost := "all writes later than the backup " + s.file
-	const summary = "# Nothing was restored yet: these are the commands for it. Everything that was written after the backup will be lost. " +
-		"To replace one member of a working cluster, use ctl member replace instead.\n"
-	if s.out.given {
-		return s.out.writeSteps(stdout, lost, summary+formatFileToCopy(site, r), site, steps, notes...)
+	byMember := map[string]string{}
+	for i, m := range r.Members {
+		byMember[m.Name] = display.OneLine(commands[i])
 	}
-	_, err = io.WriteString(stdout, formatSteps(lost, summary, site, steps, notes...))
+	return json.NewEncoder(stdout).Encode(byMember)
+}
+
+func (s *snapshotRestore) printSteps(stdout io.Writer, r snapshot.Restore, notes []string) error {
+	steps, err := r.Steps()
+	if err != nil {
+		return err
+	}
+
+	plan := printedPlan{site: r.Site, steps: steps, lost: "all writes later than the backup " + s.file, notes: notes}
+	summary := "# Nothing was restored yet: these are the commands for it. To replace one member of a working cluster, use ctl member replace instead.\n" +
+		formatFileToCopy(r)
+	if s.out.given {
+		return s.out.write(stdout, plan, summary)
+	}
+	_, err = io.WriteString(stdout, plan.asCommands(summary))
 	return err
 }
 
@@ -172,12 +179,7 @@ func (s *snapshotRestore) ctlAfter(c config.Cluster, planned []backup.Member) st
 
 // plan returns the plan for restoring the backup. The member list comes from --initial-cluster, the backup
 // record or the database, in that order of preference.
-func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.Restore, error) {
-	var none snapshot.Restore
-	dataDir, err := parseDataDir("--data-dir", s.dataDir)
-	if err != nil {
-		return none, err
-	}
+func (s *snapshotRestore) plan(ctx context.Context, site platform.Site, stderr io.Writer) (none snapshot.Restore, err error) {
 	if s.file, err = s.target.localBackup(ctx, asOperand(s.file), stderr); err != nil {
 		return none, err
 	}
@@ -228,12 +230,14 @@ func (s *snapshotRestore) plan(ctx context.Context, stderr io.Writer) (snapshot.
 	}
 
 	// The token determines the members' IDs, by which the steps tell restored data from that of an earlier plan.
-	planID := newPlanID()
-	token := cmp.Or(s.token, "etcd-cluster-"+planID)
+	token := cmp.Or(s.token, "etcd-cluster-"+site.PlanID)
 	unpack, file := contents.UnpackCommand(ctx, s.file)
 	restore := snapshot.Restore{
-		File: file, Members: r.Members, Listed: listed, Token: token, DataDir: dataDir, Copied: contents.Copied, UnpackCommand: unpack,
-		TokenIsGiven: s.token != "", PlanID: planID, Size: contents.UnpackedSize(), SHA256: contents.UnpackedSHA256(),
+		Site: site, File: file, Members: r.Members, Listed: listed, Token: token, Copied: contents.Copied, UnpackCommand: unpack,
+		TokenIsGiven: s.token != "", Size: contents.UnpackedSize(), SHA256: contents.UnpackedSHA256(),
+	}
+	if unpack != "" {
+		restore.Packed = s.file
 	}
 	restore.Kubernetes = s.isForKubernetes(contents, stderr)
 	s.planRevision(&restore, contents, time.Now(), stderr)
@@ -277,7 +281,7 @@ func (s *snapshotRestore) planRevision(r *snapshot.Restore, contents snapshot.Co
 			"Omit the flag if the cluster was restored since this backup, or watches will miss writes."))
 		r.Bump = snapshot.FixedBump
 	case err != nil:
-		r.Bump, r.BumpIsTarget = snapshot.BumpAt(now, 0), true
+		r.RaiseTo = snapshot.BumpAt(now, 0)
 	default:
 		r.Bump = snapshot.BumpAt(now, keyspace.LastChange)
 	}
@@ -290,16 +294,14 @@ func (s *snapshotRestore) planRevision(r *snapshot.Restore, contents snapshot.Co
 }
 
 // checkMembers returns the lines about the members for the outline, or an error if they do not fit this host.
-func (s *snapshotRestore) checkMembers(ctx context.Context, site platform.Site, r snapshot.Restore) ([]string, error) {
-	_, isNative := site.Restore(r.File) // Such a platform chooses the addresses itself.
-	if isNative {
+func (s *snapshotRestore) checkMembers(ctx context.Context, r *snapshot.Restore) ([]string, error) {
+	if platform.HasOwnProcedures(r.Site) { // Such a platform chooses the addresses itself.
 		return nil, nil
 	}
 
-	// The commands in JSON stop nothing, and a script may move their result.
-	warnings, err := s.target.checkDataDir(ctx, r.Members, s.target.output != "json")
-	if err != nil || len(s.members) > 0 {
-		return warnings, err
+	warnings := s.target.checkDataDir(ctx, &r.Site, r.Members, s.target.output == "json")
+	if len(s.members) > 0 {
+		return warnings, nil
 	}
 
 	notes, err := s.target.checkMembers(ctx, plannedMembers{list: r.Members, origin: "the backup"})

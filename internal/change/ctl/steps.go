@@ -7,23 +7,21 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
-	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
-	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/local"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
-// This file contains helpers for the commands that print manual steps to run on a cluster's machines.
+// This file contains helpers for the commands that print steps to run on a cluster's machines.
 
 const defaultDataDir = platform.DefaultDataDir
 
@@ -86,99 +84,99 @@ func parseInitialCluster(list string) (members []backup.Member, err error) {
 	return members, nil
 }
 
-// stepsForSite renders each step with the commands for the given site.
-func stepsForSite(site platform.Site, steps []platform.ManualStep) []display.Step {
-	return lists.Map(steps, func(s platform.ManualStep) display.Step { return s.At(site) })
-}
-
-// restoreSteps returns the restore steps for a site. It uses the platform's native restore procedure if there is one.
-func restoreSteps(site platform.Site, r snapshot.Restore) ([]display.Step, error) {
-	file, err := filepath.Abs(r.File) // k3s changes its working directory before opening the file.
-	if err != nil {
-		return nil, err
-	}
-
-	if own := r.PlatformSteps(site, file); own != nil {
-		return own, nil
-	}
-
-	r.StoppedByHand = site.StopsInWords()
-	r.StopsAPIServer = platform.IsStaticPod(site)
-	steps, err := r.Steps()
-	return stepsForSite(site, steps), err
-}
-
 // enableZshComments enables comments in an interactive zsh, which would otherwise run them as commands. It must
 // be printed before the first comment.
 const enableZshComments = `[ -z "${ZSH_VERSION-}" ] || setopt interactive_comments`
 
-const howToPaste = "Run each step as root, on the machines that it names. After a command has failed, the rest does nothing.\n" +
-	"Use sudo -i to become root: sudo before a step does not work. If you gave relative paths, then change back to this directory."
+// printedPlan is a recovery as the operator reads it.
+type printedPlan struct {
+	site  platform.Site
+	steps []step.Entry
+	lost  string   // what the recovery loses, in a few words
+	notes []string // lines about the members, and warnings
+}
 
-// formatSteps formats an outline, the summary and the steps as text that can be pasted into a shell.
-// Everything that is not a command is a shell comment.
-func formatSteps(lost, summary string, site platform.Site, steps []display.Step, notes ...string) string {
-	if len(steps) == 0 {
+// asCommands returns the plan as text that can be pasted into a shell. Everything that is not a command is a comment.
+func (p printedPlan) asCommands(summary string) string {
+	if len(p.steps) == 0 {
 		return summary
 	}
 
 	var b strings.Builder
-	b.WriteString(enableZshComments + "\n" + formatOutline(lost, steps, notes) + "\n" + summary + "\n" + formatPreparation(site) + shellComment(howToPaste))
+	b.WriteString(enableZshComments + "\n" + summary + p.heading(nil) + p.preparation())
+	b.WriteString(shellComment("Paste each step as root, on the machines that it names, which need etcd-monitor. " +
+		"Append --dry-run to only check. For scripts, use --out=DIR."))
 
 	follows := false
-	for i, s := range steps {
-		number := strconv.Itoa(i + 1)
-		b.WriteString("\n" + shellComment(number+". "+display.Introduction(s)))
-		for _, command := range platform.Blocks(display.Body(number, s)) {
-			isBlock := display.IsBlock(command)
-			if isBlock && follows {
-				command = display.SkipIfLastFailed(command)
+	for _, n := range step.Number(p.steps, 1) {
+		b.WriteString(describeStep(n))
+		if n.Step != nil {
+			call := n.Step.Call()
+			if follows {
+				call = step.AfterSuccess(call)
 			}
-			follows = follows || isBlock
-			b.WriteString(command + "\n")
+			b.WriteString(call + "\n")
+			follows = true
 		}
-	}
-	return b.String() + "\n" + shellComment("To get these steps as scripts, with an overview that fits on one screen, add --out=DIR.")
-}
-
-// onePlan heads every outline. Each plan has its own token, revision or survivor, and a step cannot see which plan
-// the other machines follow.
-const onePlan = "All machines need this one plan. Plans that are written on each machine can end in separate clusters."
-
-// formatOutline returns shell comments that state what will be lost and summarise each step in one line. No
-// line may look like a step heading, because scripts split a plan at those headings.
-func formatOutline(lost string, steps []display.Step, notes []string) string {
-	lines := []string{onePlan, "Outline", "  Lost: " + lost}
-	for i, s := range steps {
-		lines = append(lines, fmt.Sprintf("  Step %d, %s", i+1, s.Outline))
-		for j, part := range s.Parts {
-			lines = append(lines, "    "+display.PartNumber(strconv.Itoa(i+1), j)+", "+part.Outline)
+		if n.After != "" {
+			b.WriteString(shellComment(n.After))
 		}
-	}
-	for _, note := range notes {
-		lines = append(lines, "  "+note)
-	}
-
-	var b strings.Builder
-	for _, line := range lines {
-		b.WriteString(shellComment(strings.ReplaceAll(line, "\n", `\n`)))
 	}
 	return b.String()
 }
 
-// formatPreparation returns the notes that the operator must read before the first step, as shell comments.
-func formatPreparation(site platform.Site) string {
+// describeStep returns the comments before the call of a step.
+func describeStep(n step.Numbered) string {
 	var lines []string
-	if site.Known() {
-		lines = append(lines, "These steps are for "+site.Title()+".")
+	if whole, _, isPart := strings.Cut(n.Number, "."); !isPart {
+		lines = append(lines, n.Number+". "+n.Text)
+	} else if n.Part == 1 {
+		lines = append(lines, whole+". "+n.Whole.Text, n.Number+" "+n.Text)
+	} else {
+		lines = append(lines, n.Number+" "+n.Text)
 	}
 
-	addresses := platform.Settings(site, "listen-peer-urls", "listen-client-urls", "initial-advertise-peer-urls", "advertise-client-urls")
-	lines = append(lines,
-		site.Caveat(),
-		"If etcd runs with "+platform.Settings(site, "wal-dir")+", first stop it, move that log to member/wal in its data directory, and remove the setting.",
-		"If a member has a new address, first update its certificates and "+addresses+".")
-	return shellComment(strings.Join(lines, "\n"))
+	for _, command := range n.Shown {
+		lines = append(lines, "    "+command)
+	}
+	return shellComment(strings.Join(append(lines, n.Before), "\n"))
+}
+
+// heading returns the comments that say what the plan is for, around the lines of its outline. None may look like the
+// heading of a step, because scripts split a plan at those.
+func (p printedPlan) heading(outline []string) string {
+	// Each plan has its own token, revision or survivor, and a step cannot see which plan the other machines follow.
+	const onePlan = "All machines need this one plan. Plans that are written on each machine can end in separate clusters."
+
+	var b strings.Builder
+	b.WriteString(shellComment(onePlan))
+	for _, line := range slices.Concat([]string{"Lost: " + p.lost}, outline, []string{p.dataDirNote()}, p.notes) {
+		b.WriteString(shellComment("  " + strings.ReplaceAll(line, "\n", `\n`)))
+	}
+	return b.String()
+}
+
+func (p printedPlan) dataDirNote() string {
+	platformName := "an unknown platform"
+	if p.site.Known() {
+		platformName = p.site.Title()
+	}
+
+	if p.site.Step("").Site.DataDirIsGiven {
+		return "For " + platformName + ", with the data in " + p.site.DataDir + "."
+	}
+	return "For " + platformName + ", with the data where etcd's settings on each machine say, or else in " + p.site.DataDir + "."
+}
+
+// preparation returns what the operator must know before the first step, as comments.
+func (p printedPlan) preparation() string {
+	addresses := platform.Settings(p.site, "listen-peer-urls", "listen-client-urls", "initial-advertise-peer-urls", "advertise-client-urls")
+	if platform.FormOf(p.site) == platform.UnknownForm {
+		addresses = "the URLs that it listens on and advertises"
+	}
+
+	return shellComment(p.site.Caveat() + "\nIf a member has a new address, first update its certificates and " + addresses + ". " +
+		"If it has a separate WAL directory, first stop it, move that to member/wal, and remove the setting.")
 }
 
 // newPlanID returns a timestamp that distinguishes this plan from plans printed earlier.
@@ -202,6 +200,9 @@ func (t *target) site(ctx context.Context, dataDir *dataDirFlag, paths ...string
 	}
 	site = dataDir.applyTo(site)
 	site.PlanID = newPlanID()
+	if site.DataDir, err = parseDataDir(dataDir.name, site.DataDir); err != nil {
+		return site, err
+	}
 
 	machine := local.Look(ctx)
 	m := memberOfDirectory(machine, site.DataDir)
@@ -215,7 +216,10 @@ func (t *target) site(ctx context.Context, dataDir *dataDirFlag, paths ...string
 	if m != nil && (c.Site.Name == "" || c.Site.Name == m.Site.Name) {
 		here := platform.WithForm(m.Site, host.CommonForm(m.Settings))
 		here.Name, here.DataDir, here.PlanID = cmp.Or(here.Name, site.Name), site.DataDir, site.PlanID
-		return dataDir.applyTo(here), nil
+		if !dataDir.given {
+			here = platform.WithAssumedDataDir(here)
+		}
+		return here, nil
 	}
 	return site, nil
 }
@@ -224,7 +228,7 @@ func (t *target) site(ctx context.Context, dataDir *dataDirFlag, paths ...string
 // running takes precedence over a leftover unit or manifest.
 func memberOfDirectory(machine *host.Host, dataDir string) (found *host.Member) {
 	for _, m := range machine.Members {
-		if m.Foreign || m.Site.DataDir == "" || resolvePath(m.Site.DataDir) != resolvePath(dataDir) {
+		if m.Foreign || m.Site.DataDir == "" || local.ResolvePath(m.Site.DataDir) != local.ResolvePath(dataDir) {
 			continue
 		}
 		if found == nil || m.Wanted {
@@ -232,20 +236,6 @@ func memberOfDirectory(machine *host.Host, dataDir string) (found *host.Member) 
 		}
 	}
 	return found
-}
-
-// resolvePath returns the absolute path of dir, with symbolic links resolved in the part that exists.
-func resolvePath(dir string) string {
-	if absolute, err := filepath.Abs(dir); err == nil {
-		dir = absolute
-	}
-	if target, err := filepath.EvalSymlinks(dir); err == nil {
-		return target
-	}
-	if parent := filepath.Dir(dir); parent != dir {
-		return filepath.Join(resolvePath(parent), filepath.Base(dir))
-	}
-	return dir
 }
 
 // shellComment turns every line of text into a shell comment. This includes lines that result from line breaks in

@@ -10,15 +10,17 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/alecthomas/kingpin/v2"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/disk"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/local"
 )
 
 // scriptDir is the value of --out: the directory that receives a plan's steps as scripts.
@@ -48,7 +50,7 @@ func (d *scriptDir) check(output string, site platform.Site) error {
 }
 
 func (d *scriptDir) isWithin(dir string) bool {
-	relative, err := filepath.Rel(resolvePath(dir), resolvePath(d.path))
+	relative, err := filepath.Rel(local.ResolvePath(dir), local.ResolvePath(d.path))
 	return err == nil && filepath.IsLocal(relative)
 }
 
@@ -68,54 +70,81 @@ func (d *scriptDir) requireNoPlan() error {
 	return nil
 }
 
-// writeSteps writes the scripts. It prints their outline, the warnings and how to run them, as shell comments.
-func (d *scriptDir) writeSteps(stdout io.Writer, lost, warnings string, site platform.Site, steps []display.Step, notes ...string) error {
-	origin, err := scriptOrigin(site)
+// write writes the scripts. It prints their outline, the warnings and how to run them, as shell comments.
+func (d *scriptDir) write(stdout io.Writer, plan printedPlan, warnings string) error {
+	origin, err := scriptOrigin(plan.site)
 	if err != nil {
 		return fmt.Errorf("--out: %w", err)
 	}
-
-	digits := len(strconv.Itoa(len(steps))) // Equal widths make ls list the files in order.
-	number := func(i int) string { return fmt.Sprintf("%0*d", digits, i+1) }
-	for i, step := range steps {
-		origin.Scripts = append(origin.Scripts, platform.ScriptNames(number(i), step)...)
-	}
-
-	var all []platform.ScriptFile
-	var listed []display.Step
-	for i, step := range steps {
-		files := origin.ScriptFiles(number(i), step)
-		all = append(all, files...)
-		listed = append(listed, withFileNames(step, files))
-	}
+	files := step.ScriptFiles(plan.site.PlanID, plan.steps, origin)
 
 	if err := d.requireNoPlan(); err != nil { // Another plan may have arrived while this one was being made.
 		return err
 	}
-	if err := d.create(all); err != nil {
+	if err := d.create(files); err != nil {
 		return fmt.Errorf("--out: %w", err)
 	}
+	if err := d.copyBinary(); err != nil {
+		warnings += shellComment(fmt.Sprintf("Warning: etcd-monitor was not copied to %s: %v. Each machine needs version 1.9.0 or later in PATH.", d.path, err))
+	}
 
-	_, err = io.WriteString(stdout, formatOutline(lost, listed, notes)+"\n"+warnings+formatPreparation(site)+"\n"+d.formatUsage(site, all[0].Name))
+	var outline []string
+	for i, n := range step.Number(plan.steps, 1) {
+		prefix := "Step "
+		if n.Part > 0 {
+			prefix = "  "
+		}
+		if whole, _, _ := strings.Cut(n.Number, "."); n.Part == 1 {
+			outline = append(outline, "Step "+whole+", "+n.Whole.Outline)
+		}
+		outline = append(outline, prefix+n.Number+", "+n.Outline+" ["+files[i].Name+"]")
+	}
+
+	_, err = io.WriteString(stdout, plan.heading(outline)+"\n"+warnings+plan.preparation()+"\n"+d.formatUsage(plan.site, files[0].Name))
 	return err
 }
 
-// withFileNames returns a copy of step whose outlines end with the names of its files.
-func withFileNames(step display.Step, files []platform.ScriptFile) display.Step {
-	if len(step.Parts) == 0 {
-		step.Outline += " [" + files[0].Name + "]"
+// copyBinary puts this program next to the scripts, so that the directory is all that a machine needs.
+func (d *scriptDir) copyBinary() error {
+	path, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	self, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = self.Close() }()
+
+	own, err := self.Stat()
+	if err != nil {
+		return err
+	}
+	name := filepath.Join(d.path, "etcd-monitor")
+	if there, err := os.Stat(name); err == nil && os.SameFile(own, there) {
+		return nil
+	}
+	if space, isKnown := disk.Of(d.path); isKnown && space.Free-own.Size() < etcdReserve {
+		return errors.New("its disk is nearly full")
 	}
 
-	step.Parts = slices.Clone(step.Parts)
-	for i := range step.Parts {
-		step.Parts[i].Outline += " [" + files[i].Name + "]"
+	copied, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o755)
+	if err != nil {
+		return err
 	}
-	return step
+	_, err = io.Copy(copied, self)
+	if err = errors.Join(err, copied.Close()); err != nil {
+		return errors.Join(err, os.Remove(name))
+	}
+	return nil
 }
+
+// etcdReserve is the room, in bytes, that the copy of the binary leaves: the disk may be etcd's, and a restore needs it.
+const etcdReserve = 256 << 20
 
 // create writes all files or none, because half a plan would stop a cluster without starting it again. The files are
 // readable by all, so that the operator can copy what sudo has written.
-func (d *scriptDir) create(files []platform.ScriptFile) (err error) {
+func (d *scriptDir) create(files []step.ScriptFile) (err error) {
 	if err := os.MkdirAll(d.path, 0o755); err != nil {
 		return err
 	}
@@ -150,19 +179,19 @@ func (d *scriptDir) formatUsage(site platform.Site, first string) string {
 	lines := []string{
 		"The scripts are in " + d.path + ". Copy that directory to the machines, and read the comment at the top of each script.",
 		"Run them in order. Start a step only when the one before has succeeded on all of its machines. Begin with:",
-		"  " + platform.Call("sudo sh", asOperand(filepath.ToSlash(filepath.Join(d.path, first)))),
-		"If a script needs a value or a confirmation, it exits and prints the argument to add.",
+		"  " + "sudo sh " + display.ShellQuote(asOperand(filepath.ToSlash(filepath.Join(d.path, first)))),
+		"With --dry-run, a script only checks. If it needs a value or a confirmation, it exits and prints the argument to add.",
 	}
-	if site.StopsInWords() && !platform.RecoversRemotely(site) {
-		lines = append(lines, "The scripts cannot stop or start etcd. When one asks you to stop it: "+strings.TrimPrefix(site.Stop()[0], "# "))
+	if site.StopByHand() != "" && !platform.RecoversRemotely(site) {
+		lines = append(lines, "The scripts cannot stop or start etcd. When one asks you to stop it: "+site.StopByHand())
 	}
 	return shellComment(strings.Join(lines, "\n"))
 }
 
 // formatFileToCopy returns a comment that names the file that the members need for a restore. It returns "" if the
 // platform has its own procedure.
-func formatFileToCopy(site platform.Site, r snapshot.Restore) string {
-	if _, own := site.Restore(r.File); own {
+func formatFileToCopy(r snapshot.Restore) string {
+	if platform.HasOwnProcedures(r.Site) {
 		return ""
 	}
 
@@ -170,29 +199,26 @@ func formatFileToCopy(site platform.Site, r snapshot.Restore) string {
 	if absolute, err := filepath.Abs(file); err == nil { // scriptOrigin reports the error.
 		file = absolute
 	}
-	return shellComment("Before its own step, each member needs etcdutl and a copy of " + file + " at that path.")
+	return shellComment("Before its own step, each member needs etcdutl 3.5.10 or later, and a copy of " + file + " at that path.")
 }
 
 // scriptOrigin returns what the scripts need from this shell, because sudo does not pass it on. It includes no secret.
-func scriptOrigin(site platform.Site) (platform.Origin, error) {
+func scriptOrigin(site platform.Site) (step.Script, error) {
 	dir, err := os.Getwd()
 	if err != nil {
-		return platform.Origin{}, err
+		return step.Script{}, err
 	}
-	origin := platform.Origin{Site: site, Dir: dir}
+	origin := step.Script{Dir: dir}
 
 	// A program that is missing here may be installed on the members, and each script checks for those that it needs.
-	if self, err := os.Executable(); err == nil {
-		origin.Path = append(origin.Path, filepath.Dir(self))
-	}
-	for _, program := range append(platform.Programs(), "crictl", "curl", "etcdctl") {
+	for program := range strings.FieldsSeq("etcdutl systemctl crictl docker k3s rke2 rke2-killall.sh rke k0s talosctl etcd-manager-ctl") {
 		if file, err := exec.LookPath(program); err == nil && !slices.Contains(origin.Path, filepath.Dir(file)) {
 			origin.Path = append(origin.Path, filepath.Dir(file))
 		}
 	}
 
 	for _, name := range []string{"HOME", "TALOSCONFIG", "AWS_PROFILE"} {
-		if value := os.Getenv(name); value != "" {
+		if value := os.Getenv(name); value != "" && platform.RecoversRemotely(site) {
 			origin.Env = append(origin.Env, name+"="+value)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/shellwords"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
@@ -22,7 +23,7 @@ import (
 func printedCommands(t *testing.T, text, after string) (commands [][]string) {
 	t.Helper()
 	for _, match := range regexp.MustCompile(`(?m)`+after+`etcd-monitor ctl (.*)$`).FindAllStringSubmatch(text, -1) {
-		words, _, err := SplitWords(match[1])
+		words, _, err := shellwords.Split(match[1])
 		etcdtest.OK(t, err)
 		commands = append(commands, words)
 	}

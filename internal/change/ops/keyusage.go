@@ -3,11 +3,13 @@ package ops
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -142,4 +144,21 @@ func (s *keySurvey) skipSimilarKeys(ctx context.Context, keys []sampledKey, samp
 	}
 	sample.Skip(seen, unread.GetCount())
 	return newKeySpan(keys, unread.GetCount(), end), nil
+}
+
+// CountKeys returns the number of keys at a revision, or at the current one if that is 0, and the current revision.
+// The count is unknown if that revision has been compacted.
+func (c *Cluster) CountKeys(ctx context.Context, revision int64) (count cluster.Opt[int64], current int64, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+
+	all := []byte{0}
+	r, err := c.read(ctx, &pb.RangeRequest{Key: all, RangeEnd: all, CountOnly: true, Revision: revision})
+	switch {
+	case errors.Is(rpctypes.Error(err), rpctypes.ErrCompacted):
+		return count, 0, nil
+	case err != nil:
+		return count, 0, err
+	}
+	return cluster.Known(r.Count), r.GetHeader().GetRevision(), nil
 }

@@ -9,8 +9,8 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
-	"github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/shelltest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
@@ -20,7 +20,7 @@ func stepsOn(t *testing.T, site platform.Site) []display.Step {
 	dataDir := cmp.Or(site.DataDir, "/var/lib/it's etcd")
 	on := func(r *Request) { r.Site, r.DataDir, r.RaiseTo = site, dataDir, 1 }
 	replays := func(r *Request) {
-		r.Files[0].replay = &host.Replay{LastLog: "0.wal", SHA256: "ab", DropsDatabase: true, Backup: "b.db", BackupSHA256: "cd", Record: []byte{1}}
+		r.Files[0].replay = &step.Replay{LastLog: "0.wal", SHA256: "ab", DropsDatabase: true, Backup: "b.db", BackupSHA256: "cd", Record: []byte{1}}
 	}
 	steps := slices.Concat(
 		Plan(given(on, runs(1, 50))).SiteSteps,

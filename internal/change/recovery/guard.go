@@ -1,83 +1,56 @@
 package recovery
 
 import (
+	"cmp"
 	"slices"
-	"strings"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// A plan may have been printed on the wrong side of a partition, or before the quorum returned. Each
-// step therefore checks again before it stops a member. There are three possible outcomes:
-//
-//   - If there is any sign of a quorum, the step aborts.
-//   - If the member itself repeatedly reports that it has no leader, the step continues.
-//   - Otherwise the state is unknown, and the operator must confirm the step.
+// A plan may have been printed on the wrong side of a partition, or before the quorum returned. This file says whom a
+// step asks before it stops a member.
 
-// guardCommands returns the commands that abort a restore step, or a platform's native recovery step, if it might
-// stop a working majority.
-func (p *planner) guardCommands(site platform.Site) []string {
-	if platform.RecoversRemotely(site) {
-		return p.clusterGuard(site)
+// quorum is for the steps of a restore, and of a platform's own recovery.
+func (p *planner) quorum() *step.Quorum {
+	q := p.memberQuorum()
+	if !platform.RecoversRemotely(p.Site) {
+		return q
 	}
-	return p.memberGuard(site)
-}
 
-// memberGuard returns the commands that abort a step if the member on that machine might belong to a working
-// majority.
-func (p *planner) memberGuard(site platform.Site) []string {
-	return append(p.guardFunctions(site), display.If("! is_stopped", "require_no_quorum", p.requireNoLeader())...)
-}
+	voters, needed := p.votersToQuery()
+	q.Idle = max(needed, 1)
+	for i := range q.Members {
+		m := cluster.FindMember(voters, cluster.ID(q.Members[i].ID))
+		q.Members[i].Counts = m.ID != 0
 
-// survivorGuard returns the safety checks for the survivor's step. Unlike memberGuard, they check for a
-// quorum even if the member is stopped, because the step would start a second cluster.
-func (p *planner) survivorGuard(site platform.Site) []string {
-	return append(p.guardFunctions(site), "require_no_quorum", "is_stopped || "+p.requireNoLeader())
-}
-
-func (p *planner) requireNoLeader() string { return platform.Call("require_no_leader", p.Site.PlanID) }
-
-func (p *planner) guardFunctions(site platform.Site) []string {
-	return []string{platform.DefineIsStopped(site, p.DataDir), p.defineStatusAt(), p.defineOwnState(), p.defineNoQuorum()}
-}
-
-// defineStatusAt returns the shell function status_at, which queries a URL with whichever client is
-// installed. The function does not log in, because that requires a quorum. It clears the environment, because
-// etcdctl rejects variables that duplicate a flag.
-func (p *planner) defineStatusAt() string {
-	clients := config.ConnectByFlags(p.Facts.Connection).Anonymous()
-
-	const clean, status = `env -i PATH="$PATH" `, " --command-timeout=3s endpoint status -w fields"
-	return display.Function("status_at",
-		clients.Curl+" && return",
-		"case $? in 7 | 28) return 1 ;; esac # Another client would not reach it either.",
-		clean+clients.Ctl+status+" && return",
-		clean+clients.Etcdctl+status)
-}
-
-// defineOwnState returns the shell function own_state, which prints the state of the member whose data is on
-// the machine.
-func (p *planner) defineOwnState() string {
-	var lines []string
-	for _, m := range p.knownMembers() {
-		lines = append(lines, display.If(platform.BelongsToCondition(p.DataDir, uint64(m.ID)), p.memberStateCommand(m), "return")...)
-	}
-	return display.Function("own_state", append(lines, "echo unknown")...)
-}
-
-// defineNoQuorum returns the shell function require_no_quorum, which aborts a step at any sign of a quorum.
-// Passing this check does not prove that the quorum is lost.
-func (p *planner) defineNoQuorum() string {
-	lines := display.If(p.Facts.Ctl(nil)+" get any-key </dev/null >/dev/null 2>&1", "fail_with_quorum")
-	for _, m := range p.knownMembers() {
-		if !m.IsLearner { // A learner never campaigns, so it keeps reporting a leader that is gone.
-			lines = append(lines, `[ "$(`+p.memberStateCommand(m)+`)" != has-leader ] || fail_with_quorum`)
+		if peer, err := host.ParseURL(cmp.Or(m.PeerURLs...)); err == nil && p.Site.Name == platform.Talos {
+			q.Members[i].Node = peer.Host
 		}
 	}
-	return display.Function("require_no_quorum", append(lines, p.peerGuard()...)...)
+	return q
+}
+
+// memberQuorum is for a step that stops the member of its own machine.
+func (p *planner) memberQuorum() *step.Quorum {
+	tls, known := p.Facts.Connection.TLS, p.knownMembers()
+	q := &step.Quorum{
+		CA: tls.CAFile, Cert: tls.CertFile, Key: tls.KeyFile, ServerName: tls.ServerName, SkipVerify: tls.InsecureSkipVerify,
+		Peers: p.peerEndpoints(),
+	}
+
+	for _, m := range known {
+		q.Members = append(q.Members, step.Witness{ID: step.ID(m.ID), URLs: m.ClientURLs, IsLearner: m.IsLearner})
+	}
+	for _, endpoint := range p.Facts.Connection.Endpoints {
+		if !slices.ContainsFunc(known, func(m cluster.ListedMember) bool { return advertisesEndpoint(m, endpoint) }) {
+			q.Endpoints = append(q.Endpoints, endpoint)
+		}
+	}
+	return q
 }
 
 // knownMembers returns every member that appears in a member list or has a source, without duplicates.
@@ -98,17 +71,45 @@ func (p *planner) knownMembers() (members []cluster.ListedMember) {
 	return members
 }
 
-// memberStateCommand returns the shell command that queries m's state. It tries m's client URLs, and any endpoint that
-// no known member advertises and that might therefore lead to m.
-func (p *planner) memberStateCommand(m cluster.ListedMember) string {
-	urls := slices.Clone(m.ClientURLs)
-	for _, endpoint := range p.Facts.Connection.Endpoints {
-		if !slices.ContainsFunc(p.knownMembers(), func(other cluster.ListedMember) bool { return advertisesEndpoint(other, endpoint) }) {
-			urls = append(urls, endpoint)
-		}
+// votersToQuery returns the voting members, and how many of them must be stopped or leaderless to rule out a
+// working majority. Unless the list comes from a running member, all of them are needed, because a member
+// list read from a file may be outdated.
+func (p *planner) votersToQuery() (voters []cluster.ListedMember, needed int) {
+	isLearner := func(m cluster.ListedMember) bool { return m.IsLearner }
+	if len(p.Facts.List) == 0 {
+		voters = slices.DeleteFunc(p.knownMembers(), isLearner)
+		return voters, len(voters)
 	}
 
-	// The URLs are reported by members, so drop any that curl could mistake for a flag or a file.
-	urls = slices.DeleteFunc(urls, func(url string) bool { return !strings.HasPrefix(url, "http") && !strings.HasPrefix(url, "unix") })
-	return platform.Call("state_of "+m.ID.String(), urls...)
+	voters = slices.DeleteFunc(slices.Clone(p.Facts.List), isLearner)
+	return voters, len(voters) - cluster.QuorumSize(len(voters)) + 1
+}
+
+// peerEndpoints returns the client URLs of the peers in the host's settings. The member list in a source may not lead
+// to the working members: it may be outdated, or its member may never have joined them.
+func (p *planner) peerEndpoints() []string {
+	urls := lists.Map(p.Peers, func(peer cluster.UnlistedPeer) string { return peer.Endpoint })
+
+	// A member that never reached its peers has stored its --initial-cluster, which has no client URLs. A plan
+	// that is printed on another machine knows the settings only from there.
+	for _, m := range p.knownMembers() {
+		if len(p.Peers) == 0 && m.ID != p.chosen.id && m.Name != "" && len(m.ClientURLs) == 0 {
+			urls = append(urls, usualClientURLs(m)...)
+		}
+	}
+	return urls
+}
+
+// usualClientURLs guesses the client URLs of a member that uses etcd's default peer port.
+func usualClientURLs(m cluster.ListedMember) (urls []string) {
+	for _, text := range host.ClientEndpoint(m.PeerURLs) {
+		peer, err := host.ParseURL(text)
+		if err != nil || peer.Port != "2380" {
+			continue
+		}
+		for _, scheme := range []string{"http", "https"} {
+			urls = append(urls, host.URL{Scheme: scheme, Host: peer.Host, Port: "2379"}.String())
+		}
+	}
+	return urls
 }

@@ -15,8 +15,8 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
-	"github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
@@ -137,7 +137,7 @@ func planSteps(t *testing.T, kind string, site platform.Site) (steps []display.S
 		case copyPlan:
 			r.Files[0].dir.Path = machineRoot + "/copy/member"
 		case replayPlan:
-			r.Files[0].replay = &host.Replay{LastLog: "0.wal", SHA256: fmt.Sprintf("%x", sha256.Sum256([]byte{1})), Snapshots: []string{"1.snap"}}
+			r.Files[0].replay = &step.Replay{LastLog: "0.wal", SHA256: fmt.Sprintf("%x", sha256.Sum256([]byte{1})), Snapshots: []string{"1.snap"}}
 		}
 	}
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
@@ -25,8 +26,7 @@ type Request struct {
 	Difference Difference
 	Use        string // name of the source chosen with --use, if any
 
-	DataDir string // etcd's data directory on the members
-	Site    platform.Site
+	Site platform.Site // with the ID of the plan, and a data directory without a trailing slash
 	// Endpoints lists the endpoints that the operator specified. It is empty if the default endpoint is used.
 	Endpoints []string
 	// Members lists the members of the new cluster. If it is empty, the old members keep their old addresses.
@@ -54,10 +54,8 @@ type Recovery struct {
 	// LostOutline is a one-line summary of Lost.
 	LostOutline string `json:"-"`
 	// LostKeys lists the keys affected by writes that are in a source's log but that the recovery discards.
-	LostKeys []string              `json:"lost_keys"`
-	Steps    []platform.ManualStep `json:"steps"`
-	// SiteSteps contains the steps as rendered for the platform in Request.Site.
-	SiteSteps []display.Step `json:"platform_steps,omitempty"`
+	LostKeys []string     `json:"lost_keys"`
+	Steps    []step.Entry `json:"steps"`
 
 	// Voters lists the voting members after the recovery. VotersFrom is the source of that list, or nil if the
 	// operator gave it or no source has one.
@@ -79,8 +77,8 @@ type Recovery struct {
 type Restore struct {
 	File    string
 	Members []backup.Member
-	// Guard returns the commands that must succeed before a step stops a member.
-	Guard func(platform.Site) []string
+	// Quorum says whom a step asks before it stops a member.
+	Quorum *step.Quorum
 	// Ctl is the ctl command prefix for the restored cluster, or "" if the cluster's address is unknown.
 	Ctl string
 }
@@ -112,7 +110,7 @@ func Plan(r Request) Recovery {
 	p := planner{
 		Request: r,
 		Cluster: r.Facts.Cluster, Sources: append([]*Source{}, slices.Concat(runningSources(&r.Facts), r.Files)...),
-		Refusals: []string{}, Choices: []string{}, LostKeys: []string{}, Steps: []platform.ManualStep{},
+		Refusals: []string{}, Choices: []string{}, LostKeys: []string{}, Steps: []step.Entry{},
 	}
 	p.useRepairedStates()
 	rankSources(p.Sources)
@@ -122,7 +120,7 @@ func Plan(r Request) Recovery {
 	for _, stage := range []func(){p.checkCluster, p.chooseSource, p.compareSources, p.preferNormalStart, p.addSteps} {
 		stage()
 		if len(p.Refusals) > 0 {
-			p.Steps, p.SiteSteps = []platform.ManualStep{}, nil
+			p.Steps = []step.Entry{}
 			return p.Recovery
 		}
 	}

@@ -3,13 +3,13 @@ package recovery
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/dustin/go-humanize/english"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
-	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
 // findRepair determines whether etcd can replay the log of a damaged directory onto the directory's own
@@ -106,7 +106,7 @@ func (p *planner) replayInPlace() {
 	p.Lost = "Nothing that was acknowledged, and no member: etcd can replay its write-ahead log."
 	for _, s := range p.sourcesToReplay() {
 		p.Lost += fmt.Sprintf("\nUntil it is repaired, etcd cannot start from %v: %s.", s, s.Damage)
-		p.Steps = append(p.Steps, p.replayStep(s))
+		p.Steps = append(p.Steps, p.replayEntry(s))
 	}
 	for _, doubt := range p.doubts {
 		p.Lost += "\nWarning: " + doubt + "."
@@ -114,70 +114,60 @@ func (p *planner) replayInPlace() {
 
 	if _, others := p.partitionVoters(func(s *Source) bool { return slices.Contains(p.sourcesToReplay(), s) }); len(others) > 0 {
 		names := english.WordSeries(others, "and")
-		p.Steps = append(p.Steps, platform.Manual(names+": starts etcd", "On "+names+", start etcd as usual, "+
-			"unless it is already running. Replace a member that has lost its data only when the cluster has a quorum.", platform.Site.Resume))
+		text := "On " + names + ", start etcd as usual, unless it is already running. " +
+			"Replace a member that has lost its data only when the cluster has a quorum."
+		p.Steps = append(p.Steps, p.resumeEntry(names+": starts etcd", text))
 	}
 
-	p.addStep("you: print another plan if the addresses have changed",
+	p.addNote("print another plan if the addresses have changed",
 		"Only if the members cannot run at their old peer addresses, create a new cluster: "+
 			"run this command again with --use="+display.ShellQuote(p.useFlagValue(p.chosen)))
 
 	endpoints, note := p.endpointsOf(cluster.FindMember(p.members(), p.chosen.id))
-	count := p.verifyStep(p.Facts.Ctl(endpoints), p.chosen.ClusterID)
+	count := p.lastEntry(p.Facts.Ctl(endpoints), p.expected(p.chosen.ClusterID))
 	count.Text += note
 	p.Steps = append(p.Steps, count)
-
-	for _, step := range p.Steps {
-		p.SiteSteps = append(p.SiteSteps, step.At(p.Site))
-	}
 }
 
-// replayStep returns the step that repairs a member's data on its own machine and then starts the member normally.
-func (p *planner) replayStep(s *Source) platform.ManualStep {
-	outline := s.Member + ": stops etcd, copies and repairs the data, starts etcd"
-	text := fmt.Sprintf("On %s, repair the data and start etcd as usual. %v", s.Member, s.replay)
-	if s.dir.Path != p.DataDir+"/member" {
-		text += fmt.Sprintf(" They need the original of %v, or that copy, in %s.", s, p.DataDir)
+// resumeEntry returns the step that starts members which have ended on their own.
+func (p *planner) resumeEntry(outline, text string) step.Entry {
+	resume := p.Site.Resume()
+	if words, isByHand := strings.CutPrefix(resume[0], "# "); isByHand {
+		return step.Entry{Outline: outline, Text: text + " " + words}
+	}
+	return step.Entry{Outline: outline, Text: text, Step: &step.Step{Do: step.Run, Commands: resume}}
+}
+
+// replayEntry returns the step that repairs a member's data on its own machine and then starts the member normally.
+func (p *planner) replayEntry(source *Source) step.Entry {
+	text := fmt.Sprintf("On %s, repair the data and start etcd as usual. %v", source.Member, source.replay)
+	if source.dir.Path != p.Site.DataDir+"/member" {
+		text += fmt.Sprintf(" It needs the original of %v, or that copy, in etcd's data directory.", source)
 	}
 
-	return platform.Manual(outline, text, func(site platform.Site) []string {
-		site.DataDir, site.WALDir = p.DataDir, p.Site.WALDir
-		runs := platform.InUseCondition(p.DataDir)
-		repaired := p.change("repaired", "the data has been repaired.").ThenStarts(site.Start(), runs)
-
-		// The examined files may be repaired again, and on any machine, for as long as etcd has not started from them.
-		isNotDue := "! " + host.UnchangedCondition + " || " + runs
-		opening := display.If(isNotDue, append(repaired.SkipIfDone(site.Start()), p.machineToRepair(s).Require()...)...)
-		replay := host.ReplayLines(s.replay, site, p.memberGuard(site))
-		return slices.Concat(opening, replay, []string{repaired.Record()}, site.Start(), repaired.RecordStart())
-	})
+	s := p.Site.Step(step.Repair)
+	s.Replay, s.Machines, s.Quorum = source.replay, p.machineToRepair(source), p.memberQuorum()
+	return step.Entry{
+		Outline: source.Member + ": stops etcd, copies and repairs the data, starts etcd", Text: text,
+		Step: &s, Before: p.Site.StopByHand(), After: p.Site.StartByHand(),
+	}
 }
 
 // adviseReplay adds advice about log replays that could preserve more data than the planned recovery, or make
 // a new cluster unnecessary.
 func (p *planner) adviseReplay() {
 	for _, s := range p.relatedSources {
-		outline := "you: consider replaying the log of " + s.Member + " instead, which keeps more"
+		outline := "consider replaying the log of " + s.Member + " instead, which keeps more"
 		switch {
 		case s.packedBackup != nil:
-			p.addStep(outline, fmt.Sprintf("First unpack %v, and run this command again with that file: "+
+			p.addNote(outline, fmt.Sprintf("First unpack %v, and run this command again with that file: "+
 				"etcd can replay the log in %v onto it, which keeps the later writes.", s.packedBackup, s))
 		case s.repaired != nil && s.Role == Learner && s.dir.Log.Commit > *p.chosen.Index:
-			p.addStep(outline, fmt.Sprintf("The log in %v has later writes, which etcd can replay. "+
+			p.addNote(outline, fmt.Sprintf("The log in %v has later writes, which etcd can replay. "+
 				"First run sudo etcd-monitor diagnose on that member's host and follow its repair steps. Then run this command again.", s))
 		case s.replay != nil && s.isIntactVoter() && !s.isSoleVoter():
-			p.addStep(outline, fmt.Sprintf("%s can come back with all its writes, because etcd can replay its log. For steps that keep every member, "+
+			p.addNote(outline, fmt.Sprintf("%s can come back with all its writes, because etcd can replay its log. For steps that keep every member, "+
 				"give the directories of a majority (--data-dir), or run sudo etcd-monitor diagnose on each host.", s.Member))
 		}
 	}
-}
-
-// prepareDataDir returns the commands that put the chosen directory in place, keep a copy of it and repair it if
-// necessary. It also returns a note for the operator.
-func (p *planner) prepareDataDir() (note string, commands []string) {
-	note, commands = p.placeDirectory()
-	if r := p.chosen.replay; r != nil {
-		return note + " " + r.String(), append(commands, host.RepairLines(r, platform.Site{DataDir: p.DataDir})...)
-	}
-	return note, append(commands, platform.KeepCopy(p.DataDir+"/member", p.DataDir+".before-recovery")...)
 }

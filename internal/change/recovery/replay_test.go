@@ -10,7 +10,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/host"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
@@ -24,7 +24,7 @@ func TestMain(m *testing.M) {
 func replayable(cuts bool) circumstance {
 	return func(r *Request) {
 		s := r.Files[len(r.Files)-1]
-		s.Damage, s.replay = "a gap", &host.Replay{Snapshots: []string{"a.snap"}, Cuts: cuts}
+		s.Damage, s.replay = "a gap", &step.Replay{Snapshots: []string{"a.snap"}, Cuts: cuts}
 		r.Files[len(r.Files)-1] = &Source{Name: s.Name, repaired: s}
 	}
 }

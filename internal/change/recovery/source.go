@@ -3,10 +3,10 @@ package recovery
 import (
 	"slices"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/datadir"
-	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
 // Kind is the type of a source, such as a running member or a backup.
@@ -73,7 +73,7 @@ type Source struct {
 	file         string // the file to restore if method is restoreOnAllVoters
 
 	repaired     *Source      // for a damaged directory, its state after a log replay
-	replay       *host.Replay // the repair needed to reach the state that this source describes
+	replay       *step.Replay // the repair needed to reach the state that this source describes
 	packedBackup *Source      // a packed backup onto which the log could be replayed once unpacked
 }
 

@@ -10,14 +10,22 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
-// addStep adds a step whose commands are the same on every platform.
-func (p *planner) addStep(outline, text string, commands ...string) {
-	p.Steps = append(p.Steps, platform.ManualStep{Outline: outline, Text: text, Commands: append([]string{}, commands...)})
+// addNote adds a step that only the operator can do.
+func (p *planner) addNote(outline, text string) {
+	p.Steps = append(p.Steps, step.Entry{Outline: "you: " + outline, Text: text})
+}
+
+// addCtl adds a step with ctl commands, and returns what it runs.
+func (p *planner) addCtl(does, text string, commands ...string) *step.Step {
+	entry := step.Ctl(step.ThisMachine+": "+does, text, commands...)
+	p.Steps = append(p.Steps, entry)
+	return entry.Step
 }
 
 func (p *planner) addSteps() {
@@ -29,7 +37,7 @@ func (p *planner) addSteps() {
 	}
 
 	if !p.Facts.HasQuorum.OK || p.Facts.QuorumIsInferred() {
-		p.addStep("you: confirm the loss of the quorum", fmt.Sprintf("Make sure that the quorum is lost: "+
+		p.addNote("confirm the loss of the quorum", fmt.Sprintf("Make sure that the quorum is lost: "+
 			"this cannot be confirmed from here (%s). If the cluster works, the following steps destroy data.",
 			cmp.Or(p.Facts.QuorumUnknown, cluster.UnknownUnconfigured)))
 	}
@@ -38,35 +46,45 @@ func (p *planner) addSteps() {
 
 	for _, alarm := range []string{cluster.NoSpace, cluster.Corrupt} {
 		if p.chosen.hasAlarm(alarm) {
-			p.addStep("you: plan to clear the "+alarm+" alarm afterwards",
+			p.addNote("plan to clear the "+alarm+" alarm afterwards",
 				fmt.Sprintf("The %s alarm is active in %v and carries over to the new cluster. Once the cluster is running, use ctl repair %s.",
 					alarm, p.chosen, strings.ToLower(alarm)))
 		}
 	}
 
-	_, isNative := p.Site.Recover()
+	isNative := platform.HasOwnProcedures(p.Site)
 	p.RunsEtcdutl = !isNative && p.chosen.method >= restoreOwnDatabase
-
-	warnings := len(p.Steps)
 	if p.chosen.method == restoreOnAllVoters {
-		p.Restore = &Restore{File: p.chosen.file, Members: p.Voters, Guard: p.guardCommands, Ctl: p.ctlAfterRestore()}
-	} else {
-		p.rebuildFromSurvivor()
+		p.Restore = &Restore{File: p.chosen.file, Members: p.Voters, Quorum: p.quorum(), Ctl: p.ctlAfterRestore()}
+		return
 	}
 
-	for _, step := range p.Steps {
-		p.SiteSteps = append(p.SiteSteps, step.At(p.Site))
+	notes := len(p.Steps)
+	p.rebuildFromSurvivor() // It also settles the members.
+	if isNative {
+		p.Steps = append(p.Steps[:notes], p.ownProcedure()...)
 	}
-	if own, ok := platform.NativeRecovery(p.Site, p.minDatabaseSize(), p.survivorAndRest(), p.nativeRecoveryGuard()); ok && p.Restore == nil {
-		own.Text = fmt.Sprintf("Recover from %v, on the machine of %s. If that is a copy, first put it in place of %s/member there. %s",
-			p.chosen, p.chosen.Member, p.DataDir, own.Text)
-		p.SiteSteps = p.SiteSteps[:warnings]
-		if p.chosen.replay != nil {
-			p.SiteSteps = append(p.SiteSteps, p.replayStep(p.chosen).At(p.Site))
-		}
-		expected := platform.Expected{Members: snapshot.Planned(p.Voters)} // The platform may give the cluster a new ID.
-		p.SiteSteps = append(p.SiteSteps, own, platform.VerifyDataStep(p.ctlAfterRestore(), expected).At(p.Site))
+}
+
+// ownProcedure returns the steps for a platform that recovers the quorum in its own way.
+func (p *planner) ownProcedure() (plan []step.Entry) {
+	if p.chosen.replay != nil {
+		plan = append(plan, p.replayEntry(p.chosen))
 	}
+
+	guards := platform.Guards{Roles: p.survivorAndRest(), OldIDs: p.oldIDs(), Quorum: p.quorum()}
+	guards.Quorum.Survivor = step.ID(p.chosen.id)
+	if m := p.Facts.Member(p.chosen.id); m != nil {
+		guards.Size = m.DBSize().Or(0)
+	}
+
+	own := platform.OwnRecovery(p.Site, guards)
+	source := fmt.Sprintf("Recover from %v, on the machine of %s. If that is a copy, first put it in place of %s/member there. ",
+		p.chosen, p.chosen.Member, p.Site.DataDir)
+	own.Text, own.Listed.Text = source+own.Text, source+own.Listed.Text
+
+	expected := step.Expected{Members: snapshot.Planned(p.Voters)} // The platform may give the cluster a new ID.
+	return append(plan, own, p.lastEntry(p.ctlAfterRestore(), expected))
 }
 
 // ctlAfterRestore returns the ctl command prefix for a cluster in which all members are restored, or "" if
@@ -84,19 +102,19 @@ const diagnoseHint = " If etcd does not start, sudo etcd-monitor diagnose on its
 // adviseRestart adds a step that suggests a normal restart of the members, if that might make the recovery
 // unnecessary.
 func (p *planner) adviseRestart() {
-	const outline = "you: try restarting the missing members instead, which loses nothing"
+	const outline = "try restarting the missing members instead, which loses nothing"
 	intact, others := p.partitionVoters((*Source).isIntactVoter)
 	voters := len(intact) + len(others)
 
 	switch quorum := cluster.QuorumSize(voters); {
 	case p.chosen.method == startSoleVoter: // The plan itself is a normal restart.
-		p.addStep("you: note that a normal start is enough", "There is no need to create a new cluster."+diagnoseHint)
+		p.addNote("note that a normal start is enough", "There is no need to create a new cluster."+diagnoseHint)
 	case len(intact) >= quorum && p.votersAreCurrent():
-		p.addStep(outline, fmt.Sprintf("The data of %s is intact, which is enough for a quorum. First try to start etcd there as usual, "+
+		p.addNote(outline, fmt.Sprintf("The data of %s is intact, which is enough for a quorum. First try to start etcd there as usual, "+
 			"at the old peer addresses: that also keeps what is only in the logs. Continue only if that is impossible."+diagnoseHint,
 			english.WordSeries(intact, "and")))
 	case len(intact) < quorum && voters > 1:
-		p.addStep(outline, fmt.Sprintf("First try to bring back members: as soon as %d of %d voting members run with the data that they last had, "+
+		p.addNote(outline, fmt.Sprintf("First try to bring back members: as soon as %d of %d voting members run with the data that they last had, "+
 			"the cluster works again with every acknowledged write. Continue only if that is impossible."+diagnoseHint, quorum, voters))
 	}
 }
@@ -144,26 +162,28 @@ func (p *planner) rebuildFromSurvivor() {
 
 	if len(p.members()) != 1 || len(members) > 0 {
 		p.checkEtcdutlFirst()
-		p.Steps = append(p.Steps, p.stopOthersStep())
+		p.stopOthers()
 	}
 
 	endpoints, note := p.endpointsAfterMove(listed, self)
 	ctl := p.Facts.Ctl(endpoints)
 	member, clusterID := s.id.String(), s.ClusterID
-	switch check := p.dataCheckStep(ctl, note); s.method {
+	switch s.method {
 	case startSoleVoter:
-		p.startNormally(check)
-		p.removeLearners(ctl)
+		p.startNormally()
 	case forceNew:
-		p.forceNewCluster(check)
-		p.removeLearners(ctl)
+		p.forceNewCluster()
 	default:
 		self.Name = cmp.Or(self.Name, s.Member)
-		p.restoreNewCluster(self, check)
+		p.restoreNewCluster(self)
 		member = display.ShellQuote(self.Name) // Identify the member by name, because a restore changes its ID.
 		clusterID = p.ownRestore(self).ClusterID()
 	}
 
+	p.checkData(ctl, note)
+	if s.method != restoreOwnDatabase {
+		p.removeLearners(ctl)
+	}
 	p.updatePeerURLs(ctl, member, self)
 	p.rejoinOtherVoters(ctl, members)
 
@@ -173,16 +193,22 @@ func (p *planner) rebuildFromSurvivor() {
 	if len(p.Voters) > 0 {
 		p.Voters = append([]backup.Member{self}, members...)
 	}
-	p.Steps = append(p.Steps, p.verifyStep(ctl, clusterID))
+	p.Steps = append(p.Steps, p.lastEntry(ctl, p.expected(clusterID)))
 }
 
-// verifyStep returns the last step of a plan in which the members start with the chosen source's data.
-func (p *planner) verifyStep(ctl, clusterID string) platform.ManualStep {
-	expected := platform.Expected{Members: snapshot.Planned(p.Voters), ClusterID: clusterID}
+// expected describes a cluster whose members have started with the chosen source's data.
+func (p *planner) expected(clusterID string) step.Expected {
+	expected := step.Expected{Members: snapshot.Planned(p.Voters), ClusterID: clusterID}
 	if revision := p.chosen.Revision; revision != nil {
 		expected.Revision = *revision
 	}
-	return platform.VerifyDataStep(ctl, expected)
+	return expected
+}
+
+func (p *planner) lastEntry(ctl string, expected step.Expected) step.Entry {
+	s := p.Site.Step(step.Verify)
+	s.Ctl = ctl
+	return step.LastEntry(s, expected, false)
 }
 
 // endpointsOf returns the endpoints at which the printed commands reach the survivor, or nil to keep the
@@ -235,8 +261,8 @@ func (p *planner) endpointsAfterMove(survivor cluster.ListedMember, planned back
 		p.chosen.Member, strings.Join(endpoints, ","))
 }
 
-// dataCheckStep returns the step in which the operator verifies the new cluster's data.
-func (p *planner) dataCheckStep(ctl, note string) platform.ManualStep {
+// checkData adds the step in which the operator verifies the new cluster's data.
+func (p *planner) checkData(ctl, note string) {
 	text := "Check that the data is there"
 	if revision := p.chosen.Revision; revision != nil {
 		text += fmt.Sprintf(": the revision must be at least %d", *revision)
@@ -245,11 +271,8 @@ func (p *planner) dataCheckStep(ctl, note string) platform.ManualStep {
 		text += ". Then restart programs that watch keys, such as those of Kubernetes, because they may have seen later revisions"
 	}
 
-	return platform.ManualStep{
-		Outline:  "this machine: shows the keys and the revision; changes nothing",
-		Text:     text + "." + note,
-		Commands: []string{ctl + ` get "" --prefix --keys-only --limit=20`, ctl + ` get "" --prefix --count-only -w fields`},
-	}
+	p.addCtl("shows the keys and the revision; changes nothing", text+"."+note,
+		ctl+` get "" --prefix --keys-only --limit=20`, ctl+` get "" --prefix --count-only -w fields`)
 }
 
 // removeLearners adds steps that remove the old learners so that other members can join, because etcd allows
@@ -258,40 +281,46 @@ func (p *planner) removeLearners(ctl string) {
 	for _, m := range p.members() {
 		if m.IsLearner && m.ID != p.chosen.id {
 			name := cmp.Or(cluster.SafeLabel(m.Name), m.ID.String())
-			p.addStep("this machine: takes "+name+" off the member list", "Remove the learner "+name+" if the list still has it.",
-				fmt.Sprintf("if %[1]s member list | grep %[2]s; then %[1]s member remove %[2]s; fi", ctl, m.ID))
+			p.Steps = append(p.Steps, step.Entry{
+				Outline: step.ThisMachine + ": takes " + name + " off the member list",
+				Text:    "Remove the learner " + name + " if the list still has it.",
+				Step: &step.Step{
+					Do: step.RemoveLearner, Ctl: ctl, Commands: []string{ctl + " member remove " + m.ID.String()},
+					Member: step.Member{Name: name, IDs: []step.ID{step.ID(m.ID)}},
+				},
+			})
 		}
 	}
 }
 
 func (p *planner) updatePeerURLs(ctl, member string, self backup.Member) {
 	update := fmt.Sprintf("%s member update %s --peer-urls=%s", ctl, member, peerURLs(self))
-	outline := "this machine: sets the peer URL of " + p.chosen.Member + " in the member list"
+	outline := "sets the peer URL of " + p.chosen.Member + " in the member list"
 
 	switch {
 	case len(self.PeerURLs) == 0:
 	case len(p.Members) == 0:
-		p.addStep(outline+", if it has changed", "If members have new peer addresses, replace the old ones in this command and the next, "+
+		p.addCtl(outline+", if it has changed", "If members have new peer addresses, replace the old ones in this command and the next, "+
 			"or print the steps again with --initial-cluster. Otherwise, skip this step.", update)
 	case p.chosen.method != restoreOwnDatabase: // A restore already sets the peer URLs.
-		p.addStep(outline, "Give "+p.chosen.Member+" its peer address.", update)
+		p.addCtl(outline, "Give "+p.chosen.Member+" its peer address.", update)
 	}
 }
 
 // rejoinOtherVoters adds the steps that rejoin the other voting members one at a time, each with an empty data directory.
 func (p *planner) rejoinOtherVoters(ctl string, members []backup.Member) {
 	if len(p.members())+len(p.Members) == 0 {
-		p.addStep("this machine: adds the other members, which you start without data",
+		p.addCtl("adds the other members, which you start without data",
 			"Add the other members again, one at a time, with their names and peer URLs. No source has the member list.",
 			ctl+" member add NAME --peer-urls=URL --promote")
 	}
 
 	for _, m := range members {
 		name := cluster.SafeLabel(m.Name)
-		p.addStep("this machine: adds "+name+" to the cluster; you start etcd on "+name+", without data",
+		s := p.addCtl("adds "+name+" to the cluster; you start etcd on "+name+", without data",
 			"Add "+name+" again. When the command says that it waits for you, "+platform.RejoinInstructions(p.Site),
 			fmt.Sprintf("%s member add %s --peer-urls=%s --promote", ctl, display.ShellQuote(m.Name), peerURLs(m)))
-		p.Steps[len(p.Steps)-1].Opening = p.skipIfJoined(ctl, m.Name)
+		s.Do, s.Ctl, s.Member = step.Join, ctl, step.Member{Name: m.Name, IDs: p.oldIDs()}
 	}
 }
 

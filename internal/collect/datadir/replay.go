@@ -13,13 +13,13 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
 // PlanRepair plans a repair that lets etcd replay the log of a damaged directory. It returns the directory as
 // it would be afterwards, and the plan. Both are nil if no such repair is possible.
-func (d *Directory) PlanRepair() (*Directory, *host.Replay, error) {
+func (d *Directory) PlanRepair() (*Directory, *step.Replay, error) {
 	w := d.wal
 	if w == nil || w.Member == 0 && len(w.fileNames) < 2 {
 		return nil, nil, nil
@@ -40,7 +40,7 @@ func (d *Directory) PlanRepair() (*Directory, *host.Replay, error) {
 }
 
 // PlanRepairWithBackup is like [Directory.PlanRepair], with a backup in place of the database.
-func (d *Directory) PlanRepairWithBackup(backup *Database) (*Directory, *host.Replay, error) {
+func (d *Directory) PlanRepairWithBackup(backup *Database) (*Directory, *step.Replay, error) {
 	puts, err := backup.LastPuts(1, backup.Revision)
 	if err != nil || len(puts) == 0 || d.wal == nil {
 		return nil, nil, err
@@ -71,7 +71,7 @@ func (d *Directory) PlanRepairWithBackup(backup *Database) (*Directory, *host.Re
 
 // planReplay plans how etcd can replay log w onto database, which is nil if there is none. The results are nil if
 // that is impossible.
-func (d *Directory) planReplay(w *wal, database *Database) (*Directory, *host.Replay, error) {
+func (d *Directory) planReplay(w *wal, database *Database) (*Directory, *step.Replay, error) {
 	var db Database
 	if database != nil {
 		db = *database
@@ -80,7 +80,7 @@ func (d *Directory) planReplay(w *wal, database *Database) (*Directory, *host.Re
 		return nil, nil, nil
 	}
 
-	r := &host.Replay{To: w.Last, DropsDatabase: database == nil, LastLog: filepath.Base(w.fileNames[w.fileIndex]), End: w.endOffset, Cuts: w.Damage != ""}
+	r := &step.Replay{To: w.Last, DropsDatabase: database == nil, LastLog: filepath.Base(w.fileNames[w.fileIndex]), End: w.endOffset, Cuts: w.Damage != ""}
 	if found, err := w.chooseStartSnapshot(r, filepath.Join(d.Path, "snap"), &db); !found {
 		return nil, nil, err
 	}
@@ -122,7 +122,7 @@ func (w *wal) continuesDatabase(db *Database) bool {
 // chooseStartSnapshot finds the newest snapshot at or before the database's applied index, and records in r how to make
 // etcd start from it. Up to 3.6, etcd uses the newest snapshot that has a .snap file. From 3.7, it uses the
 // last snapshot record in the log (recoverSnapshot in etcdserver/bootstrap.go).
-func (w *wal) chooseStartSnapshot(r *host.Replay, dir string, db *Database) (found bool, err error) {
+func (w *wal) chooseStartSnapshot(r *step.Replay, dir string, db *Database) (found bool, err error) {
 	passed := false
 	for _, s := range slices.Backward(w.snapshots) {
 		if s.index > w.Commit || s.index < max(w.First, w.replayFloor, w.releases.lastRejected()) {

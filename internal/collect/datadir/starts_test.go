@@ -16,6 +16,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
@@ -214,7 +215,7 @@ func (s *specimen) resetTo(dir string) {
 
 // judge damages the data, and compares what both readers claim with what etcd does. It also runs the repair, if one is
 // offered, and returns it.
-func (s *specimen) judge(d damage, random *rand.Rand) *host.Replay {
+func (s *specimen) judge(d damage, random *rand.Rand) *step.Replay {
 	t := s.t
 	s.resetTo(s.intact)
 	d.apply(s, random)
@@ -251,7 +252,7 @@ func (s *specimen) inspect() host.Stored {
 	return stored
 }
 
-func (s *specimen) repair(d damage, replay *host.Replay) {
+func (s *specimen) repair(d damage, replay *step.Replay) {
 	script := replay.Repair(platform.Site{DataDir: s.DataDir()})[0]
 	if out, err := suite.Command(s.t, "sh", "-c", script).CombinedOutput(); err != nil {
 		s.t.Fatalf("%s: %v: %s", d.name, err, out)

@@ -60,7 +60,7 @@ func (m *machine) inspectFiles(c *candidate) {
 	}
 	if outputs := logFilesOf(c.Settings); len(outputs) > 0 {
 		path := m.inspectPath(c, outputs[0], true, func(path string) []requiredAccess { return []requiredAccess{{path, writeAccess}} })
-		path.NoDirectory = path.Missing && nearestExistingPath(path.OnHost) != filepath.Dir(path.OnHost) && !c.mayBeAvailable(path.OnHost, true)
+		path.NoDirectory = path.Missing && NearestExistingPath(path.OnHost) != filepath.Dir(path.OnHost) && !c.mayBeAvailable(path.OnHost, true)
 		c.Files["log-outputs"] = host.File{Path: path}
 	}
 }

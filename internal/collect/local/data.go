@@ -91,7 +91,7 @@ func (c *candidate) inspectDisks() {
 
 // diskOf returns the file system that holds a path, and any mount point that should hold it but is not mounted.
 func (c *candidate) diskOf(path string) (_ cluster.Opt[host.Disk], readOnly bool, notMounted string) {
-	above, _ := filepath.EvalSymlinks(nearestExistingPath(path)) // The path is known to exist.
+	above, _ := filepath.EvalSymlinks(NearestExistingPath(path)) // The path is known to exist.
 	disk, readOnly, err := spaceAt(above, c.userOrRoot().ID == 0)
 	if err != nil {
 		c.noteUnchecked("The free space on its disk", err)

@@ -81,7 +81,7 @@ func (m *machine) inspectPath(c *candidate, name string, created bool, needs fun
 		p.Mode, needed = info.Mode(), needs(at)
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ENOTDIR):
 		p.Missing = true
-		if above := nearestExistingPath(at); created && isUnder(above, v.onHost) {
+		if above := NearestExistingPath(at); created && isUnder(above, v.onHost) {
 			needed = []requiredAccess{{above, writeAccess | searchAccess}}
 		}
 	default:
@@ -111,7 +111,8 @@ func (m *machine) inspectPath(c *candidate, name string, created bool, needs fun
 	return p
 }
 
-func nearestExistingPath(path string) string {
+// NearestExistingPath returns path, or the nearest directory above it that exists.
+func NearestExistingPath(path string) string {
 	for !exists(path) && filepath.Dir(path) != path {
 		path = filepath.Dir(path)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -26,16 +27,19 @@ func renewAutoTLS(s *Situation, f Finding) []display.Step {
 	if m := s.onThisHost(f.certMember); m != nil && m.Site.DataDir != "" {
 		site.Unit, site.Manifest, site.DataDir = m.Site.Unit, m.Site.Manifest, m.Site.DataDir
 	} else if site.DataDir != "" && f.certMember != "" || platform.InVolume(site) { // The site's paths belong to another etcd.
-		site.Unit, site.Manifest, site.DataDir = "", "", "DATA_DIR"
+		site.Unit, site.Manifest, site.DataDir = "", "", step.UnknownDataDir
 		where += ", with its data directory in place of DATA_DIR"
 	}
 
 	text := "etcd made this " + side + " certificate itself, and renews it only if it is missing from the data directory at a start. " + effect +
 		where + ", while the other members are healthy:"
-	return []display.Step{site.Do(text, func(site platform.Site) []string {
-		remove := "rm " + display.ShellQuote(site.Data()+"/fixtures/"+side+"/cert.pem")
-		return platform.Script(slices.Concat([]string{remove}, site.Restart())...)
-	})}
+	if site.DataDir != step.UnknownDataDir {
+		site = platform.WithAssumedDataDir(site)
+	}
+
+	renew := site.Step(step.Renew)
+	renew.File = "fixtures/" + side + "/cert.pem"
+	return singleStep(text, slices.Concat([]string{renew.Call()}, byHand(site.StopByHand(), site.StartByHand()))...)
 }
 
 // servesAutoTLS reports whether a member presents its clients with a certificate that no CA can verify.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/space"
@@ -17,7 +18,7 @@ import (
 func TestStepScriptsPassShellcheck(t *testing.T) {
 	suite.Rules(t)
 	replays := stored(func(d *host.Stored) {
-		d.Replay = &host.Replay{LastLog: "0.wal", SHA256: "ab", DropsDatabase: true, Snapshots: []string{"1.snap"}, Record: []byte{1}}
+		d.Replay = &step.Replay{LastLog: "0.wal", SHA256: "ab", DropsDatabase: true, Snapshots: []string{"1.snap"}, Record: []byte{1}}
 	})
 	learner := space.Database{Member: &cluster.Member{Status: &cluster.Status{}}, Size: 1}
 

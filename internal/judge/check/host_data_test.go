@@ -1,6 +1,7 @@
 package check_test
 
 import (
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
@@ -152,7 +153,7 @@ func stored(change func(*host.Stored)) hostChange { return func(s *scene) { chan
 
 func legacyReplay(s *scene) {
 	s.Site.DataDir = "/var/lib/etcd"
-	s.Data.Stored.V.Replay = &host.Replay{LegacyEntries: true}
+	s.Data.Stored.V.Replay = &step.Replay{LegacyEntries: true}
 }
 
 func free(bytes int64) hostChange { return func(s *scene) { s.Data.Disk.V.Free = bytes } }

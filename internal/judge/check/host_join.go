@@ -7,6 +7,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
@@ -75,15 +76,11 @@ func (s *Situation) takePlace(in *inspection) []display.Step {
 		platform.RetryLoop("{ "+ctl+" member list | grep '"+entry.ID.String()+", started'; }"), ctl+" member promote "+entry.ID.String()))
 }
 
-// emptyAndStart returns one script that moves the data of the given member aside, and one that starts etcd. The first
-// leaves any other data alone, because it may be run again after the member has joined.
+// emptyAndStart returns one command that moves the data of the given member aside, and one that starts etcd.
 func emptyAndStart(m *host.Member, owner cluster.ID) []string {
-	dir := m.Site.DataDir
-	isEmptyOrOwners := platform.Call("test ! -e", dir+"/member") + " || " + platform.BelongsToCondition(dir, uint64(owner))
-	guard := display.Require(isEmptyOrOwners, "This is not the data of member "+owner.String()+", so it stays. Run: etcd-monitor diagnose")
-
-	empty := platform.Script(slices.Concat(stopToMoveData(m, guard), platform.MoveAside(dir))...)
-	return append(empty, startAfterScript(m.Site))
+	discard := discardData(m)
+	discard.Member.IDs = []step.ID{step.ID(owner)}
+	return []string{discard.Call(), startAfterStep(m.Site)}
 }
 
 // joinSettingsSteps returns the step that corrects the settings with which a listed member joins, or nil if they are

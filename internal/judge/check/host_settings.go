@@ -33,7 +33,7 @@ func (in *inspection) checkDefinition() {
 	}
 
 	for _, twin := range in.Twins {
-		park := platform.Call("mv", twin, platform.Parked, "--backup=numbered")
+		park := "mv " + display.ShellQuote(twin) + " " + platform.Parked + " --backup=numbered"
 		in.addFlaw(SecondManifest, mayPreventStart, singleStep("Move the copy out of the kubelet's directory:", park),
 			"%s defines the same pod as %s, and the kubelet may use either file, regardless of its extension", twin, in.Definition)
 	}

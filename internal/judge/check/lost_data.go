@@ -7,6 +7,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
@@ -130,8 +131,6 @@ func (s *Situation) repairQuorum() (text, command string) {
 	command = s.ctl("repair quorum --data-dir=COPY")
 	if voters := s.voters(); s.Config.Site.DataDir != "" && voters == cluster.Known(1) { // No copy is needed, because the command only reads the directory.
 		command = s.ctl("repair quorum --data-dir=" + display.ShellQuote(s.Config.Site.DataDir))
-	} else if dir := s.Config.Site.DataDir; dir != "" && dir != platform.DefaultDataDir {
-		command += " --member-data-dir=" + display.ShellQuote(dir)
 	}
 
 	switch b, known := s.Backups.Get(); {
@@ -194,30 +193,31 @@ func (s *Situation) moveDataAside(label, add string) []string {
 	}
 
 	s.usedSite = true
-	commands := platform.Script(slices.Concat(
-		stopToMoveData(m),
-		[]string{add + " --dry-run"}, // The dry run fails unless the other members have a quorum.
-		platform.MoveAside(m.Site.DataDir),
-		[]string{add},
-	)...)
+	discard := discardData(m)
+	discard.Commands, discard.Machines.Where = []string{add}, "the host of "+label
+	for _, other := range s.Verdict.Members {
+		if other.Label != label && other.ID != 0 && len(discard.Member.IDs) == 0 {
+			discard.Machines.Others = append(discard.Machines.Others, step.Member{IDs: []step.ID{step.ID(other.ID)}})
+		}
+	}
 
 	const meanwhile = `# When that says "waiting for you", give etcd the settings that it has printed, and in another terminal:`
-	return append(commands, meanwhile, startAfterScript(m.Site))
+	return []string{discard.Call(), meanwhile, startAfterStep(m.Site)}
 }
 
-// stopToMoveData returns script lines that stop a member if its data can be moved aside, and if the guards pass.
-func stopToMoveData(m *host.Member, guards ...string) []string {
-	checks := append(platform.RequireNoExternalWAL(m.Site), guards...)
-	if m.Process == nil { // Guard the script: a running etcd would mean the wrong host or a replaced member.
-		checks = append(checks, display.Require(platform.UnlockedCondition(m.Site.DataDir),
-			"etcd is running here. If this is the member to replace, stop it first."))
+// discardData returns the step that stops a member on this host, and moves the data aside that was seen there.
+func discardData(m *host.Member) step.Step {
+	discard := m.Site.Step(step.Discard)
+	discard.WasStopped = m.Process == nil
+	if id := m.Data.Stored.Or(host.Stored{}).ID; id != 0 {
+		discard.Member.IDs = []step.ID{step.ID(id)}
 	}
-	return slices.Concat(checks, []string{platform.Call("require_room_to_move", m.Site.DataDir)}, m.Site.Stop())
+	return discard
 }
 
-// startAfterScript returns a script that starts the member, unless the script before it has failed.
-func startAfterScript(site platform.Site) string {
-	return display.SkipIfLastFailed(platform.Script(slices.Concat(site.Reload(), site.Start())...)[0])
+// startAfterStep returns a command that starts the member, unless the command before it has failed.
+func startAfterStep(site platform.Site) string {
+	return step.AfterSuccess(site.Step(step.Start).Call())
 }
 
 // hasLostData reports whether the member's data is unusable, so that restarting it would not help.

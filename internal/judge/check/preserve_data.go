@@ -5,6 +5,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
@@ -80,20 +81,22 @@ func (s *Situation) dataPreservingSteps(m *host.Member, f Finding) []display.Ste
 	panicsOnLegacyEntries := cluster.VersionAtLeast(m.Version, 3, 7, 0) && !cluster.VersionAtLeast(m.Version, 3, 7, 4)
 	if replay.LegacyEntries && panicsOnLegacyEntries {
 		return singleStep("Keep the data of " + f.Member + ": replaying its write-ahead log repairs it, but not with etcd " + m.Version + ". " +
-			host.LegacyEntriesText + " Install 3.7.4 or later, and run this command again.")
+			step.LegacyEntriesText + " Install 3.7.4 or later, and run this command again.")
 	}
 
 	s.usedSite = true
-	var expected platform.Expected
+	repair, count := m.Site.Step(step.Repair), m.Site.Step(step.Verify)
+	repair.Replay, count.Ctl = replay, s.ctlPrefix()
 	if stored.ClusterID != 0 {
-		expected.ClusterID = stored.ClusterID.String()
+		count.Expected.ClusterID = stored.ClusterID.String()
 	}
-	count := platform.VerifyDataStep(s.ctlPrefix(), expected).At(m.Site)
+
+	commands := slices.Concat(byHand(m.Site.StopByHand()), []string{repair.Call()}, byHand(m.Site.StartByHand()))
 	return []display.Step{
-		display.Do("Repair the data of "+f.Member+" without losing any writes. "+replay.String(), replay.Commands(m.Site)...),
+		display.Do("Repair the data of "+f.Member+" without losing any writes. "+replay.String(), commands...),
 		display.Do("When a majority of the members is running, count the keys. "+
 			"Keep the copy next to the data directory until you are sure that no keys are missing:",
-			count.Commands...),
+			count.Call()),
 	}
 }
 

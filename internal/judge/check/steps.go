@@ -204,6 +204,16 @@ func (e *Evidence) member(label string) *cluster.Member {
 	return lists.FirstInPlace(e.Verdict.Members, func(m *cluster.Member) bool { return m.Label == label })
 }
 
+// byHand returns what a platform leaves to the operator, as instructions among a step's commands.
+func byHand(instructions ...string) (commands []string) {
+	for _, words := range instructions {
+		if words != "" {
+			commands = append(commands, "# "+words)
+		}
+	}
+	return commands
+}
+
 // onHostPhrase returns the opening phrase for a step to be run on a member's host.
 func onHostPhrase(member string) string { return "On the host of " + cmp.Or(member, "each member") }
 

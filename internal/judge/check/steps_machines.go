@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 )
 
 // machine is where a command must run, as a phrase for a step's text.
@@ -22,6 +23,8 @@ func machineFor(command string) machine {
 	switch {
 	case program == "kubectl", program == "talosctl":
 		return workstation
+	case step.IsCall(command):
+		return membersHost
 	case program == "etcd-monitor", display.IsInstruction(command):
 		return anyMachine
 	}

@@ -3,12 +3,12 @@ package space
 import (
 	"fmt"
 	"math"
-	"slices"
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/docs"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
@@ -44,29 +44,28 @@ func (d Database) Usage() string {
 }
 
 // ShrinkLearner returns the step that defragments a learner offline, because a running learner rejects the
-// request. etcdutl writes a new file, which etcd could not open if root still owned it. If etcdutl fails, it
-// removes that file itself.
+// request.
 func ShrinkLearner(d Database, site platform.Site) display.Step {
 	text := d.Usage() + ", and etcd cannot defragment a running learner. The cluster works without the learner. "
 	if site.Name == platform.Talos || site.Name == platform.KOps { // Neither can stop etcd alone.
 		return display.Do(text + "Replace it: " + docs.URL + "platforms.md#" + string(site.Name) + "-replace-a-member")
 	}
 
+	where := "Run this on its host"
 	if platform.InVolume(site) {
-		site.DataDir = "DATA_DIR"
+		site.DataDir = step.UnknownDataDir
+		where += ", with its data directory in place of " + step.UnknownDataDir
+	} else {
+		site = platform.WithAssumedDataDir(site)
 	}
-	text += "Run this on its host, with its data directory in place of " + site.Data() + ":"
 
-	needed := d.Status.DBInUse.Or(int64(d.Size))
-	return site.Do(text, func(site platform.Site) []string {
-		return platform.Script(slices.Concat(
-			[]string{"data=" + display.ShellQuote(site.Data()), fmt.Sprintf(`require_room "$data" %d`, needed)},
-			[]string{platform.RequireEtcdutl(), display.Require(`[ -e "$data/member/snap/db" ]`, "That data directory has no database.")},
-			site.Stop(),
-			[]string{`require_unused "$data"`, `etcdutl defrag --data-dir="$data"`, `chown -R --reference="$data" "$data/"`},
-			site.StartAndWait(),
-		)...)
-	})
+	shrink := site.Step(step.Defragment)
+	shrink.Bytes = d.Status.DBInUse.Or(int64(d.Size))
+	shrink.Machines = step.Machines{Where: "the host of " + d.Label, Own: []step.Member{{Name: d.Label, IDs: []step.ID{step.ID(d.ID)}}}}
+
+	listing := step.Entry{Text: text + where + ".", Step: &shrink, Before: site.StopByHand(), After: site.StartByHand()}.Listing()
+	listing.Text = strings.TrimSuffix(listing.Text, ".") + ":"
+	return listing
 }
 
 // RaiseQuota returns the step that raises a member's quota to the largest in the cluster. The text uses the

@@ -130,21 +130,14 @@ func (r Report) remarkSection(remarks []check.Finding) display.Section {
 			f.Steps = nil
 		}
 		for _, step := range r.withEnvironment(f.Steps) {
-			item.Details = slices.Concat(item.Details, []string{display.Introduction(step)}, indented(display.Body("1", step)))
+			item.Details = append(item.Details, step.Text)
+			for _, command := range step.Commands {
+				item.Details = append(item.Details, "  "+command)
+			}
 		}
 		s.Items = append(s.Items, item)
 	}
 	return s
-}
-
-func indented(commands []string) (lines []string) {
-	for _, command := range commands {
-		if !display.IsBlock(command) {
-			command = "  " + command
-		}
-		lines = append(lines, command)
-	}
-	return lines
 }
 
 func (r Report) failingEndpoints() display.Section {

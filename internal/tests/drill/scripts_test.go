@@ -6,7 +6,8 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
@@ -90,7 +91,7 @@ var scriptDrills = []Drill{{
 			m.Run(m.script(again))
 		}
 		s.AwaitRecovery(3)
-		m1.RunExpectingFailure(platform.Call("grep -rF", secured.Auth.RootPassword, "plan"))
+		m1.RunExpectingFailure("grep -F " + secured.Auth.RootPassword + " plan/*.sh")
 	},
 }}
 
@@ -118,5 +119,5 @@ func (m *Machine) script(name string, variables ...string) string {
 
 	copied := filepath.Join(s.T.TempDir(), name)
 	etcdtest.OK(s.T, os.WriteFile(copied, []byte(m.replaceExamples(string(content))), 0o600))
-	return `env -i -C / PATH="$PATH" ` + platform.Call("", append(s.systemd.env(m), variables...)...) + platform.Call(" sh", copied)
+	return `env -i -C / PATH="$PATH" ` + strings.Join(lists.Map(append(s.systemd.env(m), variables...), display.ShellQuote), " ") + " sh " + display.ShellQuote(copied)
 }

@@ -1,32 +1,16 @@
 package snapshot
 
 import (
-	"cmp"
 	"crypto/sha1"
 	"encoding/binary"
 	"net/url"
 	"slices"
 	"strings"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
-
-// verifyStep returns the last step.
-func (r Restore) verifyStep(expected platform.Expected) platform.ManualStep {
-	expected.OnMember = r.CtlIsLocal
-	return platform.VerifyDataStep(r.Ctl, expected)
-}
-
-// expected describes the cluster that [Restore.Steps] creates.
-func (r Restore) expected() platform.Expected {
-	e := platform.Expected{Members: Planned(r.Members), ClusterID: r.ClusterID(), Revision: r.Revision, Keys: r.Keys}
-	if r.TokenIsGiven {
-		e.Ambiguous = new(r.swap())
-	}
-	return e
-}
 
 // ClusterID returns the ID of the restored cluster, or "" if etcdutl would reject a peer URL. It follows
 // computeMemberID and genID in etcd's server/etcdserver/api/membership, which are the same in 3.5 to 3.7.
@@ -59,10 +43,10 @@ func hashToID(data []byte) uint64 {
 	return binary.BigEndian.Uint64(sum[:])
 }
 
-// Planned returns the members in the form that the last step of a plan needs.
-func Planned(members []backup.Member) (planned []platform.PlannedMember) {
+// Planned returns the members in the form that steps need.
+func Planned(members []backup.Member) (planned []step.Member) {
 	for _, m := range members {
-		planned = append(planned, platform.PlannedMember{Name: m.Name, PeerURL: cmp.Or(m.PeerURLs...)})
+		planned = append(planned, step.Member{Name: m.Name, PeerURLs: m.PeerURLs})
 	}
 	return planned
 }

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
-	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/datadir"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
@@ -28,22 +27,29 @@ const (
 
 // BumpAt returns the amount that lifts a backup's revision above that of every cluster restored before now.
 func BumpAt(now time.Time, revision int64) int64 {
-	target := (now.Unix() - revisionEpoch) * revisionsPerSecond
+	return BumpTo((now.Unix()-revisionEpoch)*revisionsPerSecond, revision)
+}
+
+// BumpTo returns the amount that lifts a revision to the target, or well above itself if it has passed that.
+func BumpTo(target, revision int64) int64 {
 	if target <= revision {
 		return FixedBump
 	}
 	return target - revision
 }
 
+// RaisesRevision reports whether the restored cluster continues at a higher revision than the backup's.
+func (r Restore) RaisesRevision() bool { return r.Bump > 0 || r.RaiseTo > 0 }
+
 // bumpAmount returns the value of etcdutl's --bump-revision, for a shell. If a member has to work it out, it does so
-// like [BumpAt]. etcdutl prints the revision as the second field, and rejects the flag if that has failed.
+// like [BumpTo]. etcdutl prints the revision as the second field, and rejects the flag if that has failed.
 func (r Restore) bumpAmount() string {
-	if !r.BumpIsTarget {
+	if r.RaiseTo == 0 {
 		return strconv.FormatInt(r.Bump, 10)
 	}
 
-	read := "fields=$(" + r.statusCommand() + ") && fields=${fields#*, } && last=${fields%%,*}"
-	subtract := fmt.Sprintf("echo $((last < %[1]d ? %[1]d - ${last:?} : %[2]d))", r.Bump, FixedBump)
+	read := "fields=$(etcdutl snapshot status " + display.ShellQuote(r.File) + ") && fields=${fields#*, } && last=${fields%%,*}"
+	subtract := fmt.Sprintf("echo $((last < %[1]d ? %[1]d - ${last:?} : %[2]d))", r.RaiseTo, FixedBump)
 	return `"$(` + read + " && " + subtract + `)"`
 }
 
@@ -57,17 +63,7 @@ func TooOld(withoutBump string) string {
 		"Or use another plan on all machines, and afterwards " + restartWatchers + ". To print that plan: " + withoutBump
 }
 
-// RequireEtcdutl returns the script lines that fail unless the machine's etcdutl can perform the restore. They belong
-// before any line that stops etcd.
-func (r Restore) RequireEtcdutl() []string {
-	lines := []string{platform.RequireEtcdutl()}
-	if r.Bump > 0 {
-		lines = append(lines, display.Require("etcdutl help snapshot restore 2>&1 | grep -q mark-compacted", "The "+TooOld(r.WithoutBump)))
-	}
-	return lines
-}
-
-// EtcdutlIsTooOld reports whether the etcdutl in PATH would fail [Restore.RequireEtcdutl]. It returns false if there is
+// EtcdutlIsTooOld reports whether the etcdutl in PATH lacks --bump-revision. It returns false if there is
 // none that answers, which the steps report on the machines that need one.
 func EtcdutlIsTooOld(ctx context.Context) bool {
 	const timeout = 5 * time.Second

@@ -1,0 +1,70 @@
+package runner
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// This file has the actions that change the member list of the new cluster. ctl brings the checks for that.
+
+// ctlFlags returns the flags with which ctl reaches the step's cluster.
+func (r *run) ctlFlags() ([]string, error) {
+	words, err := r.wordsOf(r.Ctl)
+	flags, isCtl := ctlWords(words)
+	if err == nil && !isCtl {
+		err = errors.New("the step does not say how to reach the cluster")
+	}
+	return flags, err
+}
+
+// memberList returns the members of the cluster, or none if it does not answer.
+func (r *run) memberList() ([]cluster.ListedMember, error) {
+	flags, err := r.ctlFlags()
+	if err != nil {
+		return nil, err
+	}
+
+	c, facts, err := r.OpenCluster(r.ctx, flags)
+	if err != nil {
+		return nil, err
+	}
+	c.Close()
+	return facts.List, nil
+}
+
+// join adds a member again. An entry with an old ID belongs to the old cluster.
+func (r *run) join() error {
+	list, err := r.memberList()
+	if err != nil {
+		return err
+	}
+
+	hasJoined := func(m cluster.ListedMember) bool {
+		return m.Name == r.Member.Name && m.Started() && !m.IsLearner && !slices.Contains(r.Member.IDs, step.ID(m.ID))
+	}
+	if slices.ContainsFunc(list, hasJoined) {
+		return alreadyDone(r.Member.Name + " is a voting member of the new cluster.")
+	}
+
+	r.willRun(r.Commands...)
+	return nil
+}
+
+// removeLearner removes a learner that --force-new-cluster has kept, as it does in etcd 3.4 and early 3.5.
+func (r *run) removeLearner() error {
+	list, err := r.memberList()
+	if err != nil {
+		return err
+	}
+
+	isListed := slices.ContainsFunc(list, func(m cluster.ListedMember) bool { return slices.Contains(r.Member.IDs, step.ID(m.ID)) })
+	if len(list) > 0 && !isListed { // Without a list, ctl says what is wrong.
+		return outcome("The step has succeeded: the member list does not have " + r.Member.Name + ".")
+	}
+
+	r.willRun(r.Commands...)
+	return nil
+}

@@ -1,0 +1,102 @@
+package runner
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+)
+
+// This file has the checks and changes of data that several actions share.
+
+// willMoveAside queues the move of the member directory, which takes the given bytes by then. The data directory itself
+// stays, with its owner, because it may be a mount point.
+func (r *run) willMoveAside(bytes int64) {
+	member := r.dir + "/member"
+	what := "move " + member + " aside, to " + r.dir + ".old.XXXX"
+	if bytes == 0 && !exists(member) {
+		what = ""
+	}
+
+	r.room.release(filepath.Dir(r.dir), usedBytes(r.dir+".old.part"))
+	r.room.release(r.dir, usedBytes(member+".copied-aside"))
+	r.room.move(r.dir, bytes)
+	r.will(what, func() error { return moveAside(r.ctx, member, r.dir+".old") })
+}
+
+// willKeepCopy queues a copy of dir, which takes the given bytes by then, beside the data directory.
+func (r *run) willKeepCopy(dir, suffix string, bytes int64) {
+	prefix := r.dir + suffix
+	r.room.take(filepath.Dir(r.dir), bytes-usedBytes(prefix+".part"))
+	r.will("keep a copy of "+dir+" in "+prefix+".XXXX", func() error { return copyAside(r.ctx, dir, prefix, os.Stat) })
+}
+
+// requireNoExternalWAL fails if the member has a log outside its data directory, which etcd would replay onto other data.
+func (r *run) requireNoExternalWAL() error {
+	if r.site.WALDir == "" {
+		return nil
+	}
+
+	entries, _ := os.ReadDir(r.site.WALDir) // The operator may have moved it already.
+	for _, entry := range entries {
+		if strings.HasSuffix(entry.Name(), ".wal") {
+			return fmt.Errorf("first stop etcd, move its --wal-dir, %s, to member/wal in its data directory, and remove %s",
+				r.site.WALDir, platform.Settings(r.site, "wal-dir"))
+		}
+	}
+	return nil
+}
+
+// checksum returns the SHA-256 of a file's first bytes, as sha256sum prints it.
+func checksum(file string, bytes int64) (string, error) {
+	f, err := os.Open(file)
+	if err != nil {
+		return "", err
+	}
+	defer func() { _ = f.Close() }()
+
+	sum := sha256.New()
+	_, err = io.Copy(sum, io.LimitReader(f, bytes))
+	return fmt.Sprintf("%x", sum.Sum(nil)), err
+}
+
+// requireBackup fails unless the machine has the plan's backup. Members that are restored from different files form
+// one cluster, and disagree on its data.
+func (r *run) requireBackup() error {
+	return r.requireFile(r.Backup.File, r.Backup.SHA256,
+		"Then copy the backup from the machine that printed the plan, or print a new plan if it has changed there.")
+}
+
+// requireFile fails unless a file can be read, and has the checksum if one is given. next says how to go on.
+func (r *run) requireFile(file, want, next string) error {
+	found, err := checksum(file, math.MaxInt64)
+	switch {
+	case err != nil:
+		return fmt.Errorf("cannot read %s: %w. Copy it from the machine that printed the plan", file, textfile.Reason(err))
+	case want == "" || found == want:
+		return nil
+	}
+	return r.wrongFile(file, next)
+}
+
+func (r *run) wrongFile(file, next string) error {
+	problem := file + " is damaged, or is not the backup that this plan was printed for: it has another SHA-256. "
+	if !r.Backup.Live {
+		return errors.New(problem + "Keep the file on this machine, which may be newer. " + next +
+			" To keep it, run: mv " + display.ShellQuote(file) + " " + display.ShellQuote(numberedName(file+".kept")))
+	}
+
+	problem += "Each attempt to start etcd changes that file. Stop etcd, then print a new plan."
+	if r.site.StopByHand() == "" {
+		problem += " To stop it, run: " + strings.Join(r.site.Stop(), "; ")
+	}
+	return errors.New(problem)
+}

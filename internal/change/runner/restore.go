@@ -1,0 +1,293 @@
+package runner
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/disk"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/datadir"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/local"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
+)
+
+// This file has the actions that restore a backup on all members.
+
+// memberReserve is the room, in bytes, that a step leaves to a running member. It covers the member's next WAL file,
+// the same amount for the growth of its database, and a third such file that etcdutl holds briefly.
+const memberReserve = 3 * 64_000_000
+
+// copyBackup writes a plain file that etcdutl can read, and that no later step moves.
+func (r *run) copyBackup() error {
+	if err := r.locate(); err != nil {
+		return err
+	}
+
+	file := r.Backup.File
+	switch found, err := checksum(file, math.MaxInt64); {
+	case err != nil:
+	case found == r.Backup.SHA256:
+		return alreadyDone(file + " has the checksum of the backup.")
+	case r.Backup.SHA256 == "" && r.record.Stage >= begun: // The source may be the database of the new cluster by now.
+		return alreadyDone("the plan has used " + file + ".")
+	}
+
+	if !exists(r.Backup.Source) {
+		return fmt.Errorf("%s is not on this machine. Run this step where the plan was printed, and copy %s to the members", r.Backup.Source, file)
+	}
+
+	r.room.take(filepath.Dir(file), r.Backup.Size)
+	if isInUse(r.dir) && isSameDisk(filepath.Dir(file), r.dir) { // The restore will need this much anyway.
+		r.room.take(filepath.Dir(file), min(r.Backup.Size, memberReserve))
+	}
+	r.will("write the database in "+r.Backup.Source+" to "+file, r.writeBackup)
+	return nil
+}
+
+func isSameDisk(a, b string) bool {
+	first, errA := os.Stat(a)
+	second, errB := os.Stat(b)
+	return errA == nil && errB == nil && deviceOf(first) == deviceOf(second)
+}
+
+func (r *run) writeBackup() error {
+	source, err := os.Open(r.Backup.Source)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = source.Close() }()
+
+	database, err := backup.FindDatabase(source, sizeOf(r.Backup.Source))
+	if err != nil {
+		return fmt.Errorf("%s: %w", r.Backup.Source, err)
+	}
+	defer database.Close()
+
+	// The file holds all secrets of the cluster. It goes to the owner of its source, who must copy it to the members.
+	return writeFrom(r.Backup.File, database, 0o600, func(draft string) error {
+		found, err := checksum(draft, math.MaxInt64)
+		if err == nil && r.Backup.SHA256 != "" && found != r.Backup.SHA256 {
+			err = r.wrongFile(r.Backup.Source, "Then print a new plan.")
+		}
+		if err != nil {
+			return err
+		}
+		return giveToOwnerOf(r.Backup.Source, draft)
+	})
+}
+
+// prepare restores the backup next to the old data, which stays usable if that fails. Without room for both, it only
+// checks, and leaves the restore to [run.swap].
+func (r *run) prepare() error {
+	if err := r.claim(); err != nil {
+		return err
+	}
+
+	own := r.Machines.Own[0]
+	isOwnMachine := r.record.Member == own.Name
+	if isOwnMachine && r.isMarked(r.dir) {
+		return alreadyDone("the restored data is in place.")
+	}
+	if err := first(r.requireMachine, r.requireUnchanged, r.requireOneMember, r.requireDataDir); err != nil {
+		return err
+	}
+	r.sayDataDir()
+	if isOwnMachine && r.isMarked(r.stage()) {
+		return alreadyDone("the restored data of " + own.Name + " is waiting next to the old data.")
+	}
+
+	r.check(r.requireEtcdutl, r.requireNoExternalWAL, r.requireBackup, r.requireRoomToSwap)
+	if r.site.StopByHand() != "" { // A pod's volume is accessible only after the member has stopped.
+		r.check(r.requireLostQuorum, r.requireUnused)
+	}
+
+	// The record comes first, so that the stage never belongs to an unknown member.
+	r.record.Member = own.Name
+	r.willClearStage()
+	r.will("", r.createDataDir)
+	r.willRecord(prepared)
+
+	size := sizeOf(r.Backup.File)
+	if free := freeBytes(r.dir) + usedBytes(r.stage()); free >= size+restoreOverhead+memberReserve {
+		r.willRestore(r.Backup.File, size, own.Name, own.PeerURLs)
+		return nil
+	}
+
+	// etcd can start without room for its next WAL file, but exits once it needs that file.
+	r.say("There is little room, so the restore waits until etcd has stopped. Make sure that 64 MB are free afterwards.")
+	r.check(r.requireReadable)
+	return nil
+}
+
+func (r *run) sayDataDir() {
+	switch {
+	case r.etcdDir != "" && !r.inContainer && local.SameDirectory(r.etcdDir, r.dir):
+		r.say("The data directory is %s, according to %s.", r.dir, r.evidence)
+	case r.Site.DataDirIsGiven:
+		r.say("The data directory is %s, as the plan was told.", r.dir)
+	default:
+		r.say("The data directory is taken to be %s, because no settings of etcd were found that name one.", r.dir)
+	}
+
+	if r.etcd != nil && r.etcd.Data.NotMounted != "" {
+		r.say("Warning: %s is in /etc/fstab, but is not mounted.", r.etcd.Data.NotMounted)
+	}
+}
+
+// requireOneMember fails if the machine got the steps of two members. It is then unclear which of them the machine
+// hosts, so the first one's work is undone, and either step can be run again.
+func (r *run) requireOneMember() error {
+	if r.record.Member == "" || r.record.Member == r.Machines.Own[0].Name {
+		return nil
+	}
+
+	refusal := errors.New("this machine got the steps of two members. Run only its own")
+	if r.DryRun || r.record.Stage > prepared {
+		return refusal
+	}
+	r.hasChanged = true
+	return errors.Join(refusal, removeAll(r.record.Site.DataDir+snapshot.StageDir, r.recordFile()))
+}
+
+// requireRoomToSwap fails unless the restore fits, at the latest when the old data has been moved aside.
+func (r *run) requireRoomToSwap() error {
+	var later room
+	later.release(r.dir, usedBytes(r.stage())+usedBytes(spareFiles(r.dir+"/member")...))
+	later.move(r.dir, usedBytes(r.dir+"/member"))
+	later.take(r.dir, sizeOf(r.Backup.File)+restoreOverhead)
+	return later.check()
+}
+
+// requireReadable tests a file without a checksum, which would otherwise be read only after etcd has stopped.
+func (r *run) requireReadable() error {
+	if r.Backup.SHA256 != "" {
+		return nil
+	}
+	if _, err := datadir.ReadKeyspace(r.Backup.File); err != nil {
+		return fmt.Errorf("%s: %w", r.Backup.File, textfile.Reason(err))
+	}
+	return nil
+}
+
+func freeBytes(path string) int64 {
+	space, _ := disk.Of(local.NearestExistingPath(path)) // Unknown room postpones the restore, which is safe.
+	return space.Free
+}
+
+// claimPrepared is like claim, for a step that all members share. The record says which of them this machine is.
+func (r *run) claimPrepared() (own step.Member, _ error) {
+	if err := r.readRecord(); err != nil {
+		return own, err
+	}
+
+	own, isPrepared := lists.Find(r.Machines.Own, func(m step.Member) bool { return m.Name == r.record.Member })
+	if !isPrepared {
+		return own, errors.New("no restored data is waiting on this machine. Run its own step first")
+	}
+	r.Machines.Own = []step.Member{own}
+	return own, r.claim()
+}
+
+// swap stops etcd, moves its old data aside, and puts the restored data in place.
+func (r *run) swap() error {
+	own, err := r.claimPrepared()
+	switch {
+	case err != nil:
+		return err
+	case r.isMarked(r.dir) && r.record.Stage >= changed:
+		return alreadyDone("the restored data is in place.")
+	case r.isMarked(r.dir):
+		r.willClearStage()
+		r.will("finish what an earlier attempt began", func() error { return r.writeRecord(changed) })
+		return nil
+	}
+	if err := first(r.requireUnchanged, r.requireDataDir, r.requireNoExternalWAL); err != nil {
+		return err
+	}
+
+	isStaged := r.isMarked(r.stage())
+	if !isStaged {
+		r.check(r.requireBackup, r.requireReadable)
+	}
+
+	r.willFreeData()
+	r.willMoveAside(usedBytes(r.dir + "/member"))
+	if !isStaged {
+		r.willRestore(r.Backup.File, sizeOf(r.Backup.File), own.Name, own.PeerURLs)
+	}
+	r.willPutInPlace()
+	r.willRecord(changed)
+	return nil
+}
+
+// retire stops an old member that is not restored. With others like it, it could keep accepting writes.
+func (r *run) retire() error {
+	if err := r.claim(); err != nil {
+		return err
+	}
+	if r.record.Stage >= changed {
+		return outcome("The step has succeeded: it has nothing to do on this machine.")
+	}
+	if err := r.requireMachine(); err != nil {
+		return err
+	}
+
+	hasLeft := r.holdsOwnData(r.dir) && !isInUse(r.dir)
+	if !hasLeft {
+		err := r.requireYes("This machine has no restored data. If it is to stay a member, do the earlier steps here. Otherwise, stop its etcd for good with:")
+		if err != nil {
+			return err
+		}
+	}
+
+	r.check(r.requireLostQuorum)
+	r.willStop()
+	if r.byHand = r.site.StopByHand(); r.byHand == "" && slices.Contains(r.Member.IDs, ownerOfData(r.dir)) {
+		r.will("", r.awaitUnused)
+	}
+	return nil
+}
+
+// startRestored starts etcd, if it will find the restored data. The operator may have moved that to another disk.
+func (r *run) startRestored() error {
+	if err := r.readRecord(); err != nil {
+		return err
+	}
+	if r.record.Stage < changed {
+		return errors.New("the steps before this one were not done on this machine")
+	}
+	if _, err := r.claimPrepared(); err != nil {
+		return err
+	}
+
+	if r.etcdDir != "" && r.isMarked(r.etcdDir) {
+		r.dir = r.etcdDir
+	}
+	switch isMarked := r.isMarked(r.dir); {
+	case isMarked && r.isStarted():
+		return alreadyDone("etcd has been started with the restored data.")
+	case !isMarked && exists(r.dir+"/member"):
+		return errors.New("the old data is back in place, or other data. To restore the backup again, print a new plan")
+	case !isMarked && r.etcdDir != "":
+		return fmt.Errorf("the restored data is no longer in %s, so etcd would start without any. Put it there, or print a new plan", r.etcdDir)
+	}
+
+	r.check(func() error { return r.requireEtcdUses(r.dir) })
+	r.willStart(false)
+	return nil
+}
+
+func (r *run) isStarted() bool {
+	if platform.IsStaticPod(r.site) {
+		return r.arePodsBack()
+	}
+	return isInUse(r.dir)
+}

@@ -1,0 +1,220 @@
+package runner
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// ErrNoAnswer is the failure of a last step that could not read from the cluster, so that the result is unknown.
+var ErrNoAnswer = errors.New("the data could not be read back from here, so the result is NOT CONFIRMED")
+
+// verifyTime is how long the last step waits for etcd: for the kubelet to notice a manifest, and for an election.
+const verifyTime = 30 * time.Second
+
+// finding is what the last step has seen of a cluster.
+type finding struct {
+	ops.Agreement
+	// silence says why the cluster has served no read. It is nil if it has.
+	silence error
+	// keys is the count at the planned revision. Clients may have written since, and may have compacted it.
+	keys cluster.Opt[int64]
+	// doubts are what else keeps the cluster from being called usable.
+	doubts []string
+}
+
+// verify is the last step of a plan. It changes nothing.
+func (r *run) verify() error {
+	flags, err := r.flagsForVerify()
+	if err != nil {
+		return err
+	}
+	if r.DryRun {
+		return nil
+	}
+
+	seen := r.examine(flags)
+	if doubt := r.doubtAboutID(); doubt != "" {
+		seen.doubts = append(seen.doubts, "it is unknown whether this is the planned data, because "+doubt+".")
+	}
+
+	remarks, verdict := judge(r.Expected, seen)
+	for _, remark := range remarks {
+		r.say("%s", remark)
+	}
+	return cmp.Or(r.ctx.Err(), verdict)
+}
+
+func (r *run) flagsForVerify() ([]string, error) {
+	switch {
+	case r.Ctl != "":
+		return r.ctlFlags()
+	case os.Getenv("ETCDCTL_ENDPOINTS") != "":
+		return nil, nil
+	}
+	return []string{"--local"}, nil
+}
+
+// connect waits until the cluster has a quorum, or says that it needs a login. c is nil if ctl cannot connect at all.
+func (r *run) connect(flags []string) (c *ops.Cluster, facts ops.Facts, err error) {
+	limit := verifyTime
+	if r.site.StartByHand() != "" { // No command has started etcd, so there is nothing to wait for.
+		limit = 0
+	}
+
+	r.await(limit, func() bool {
+		if c != nil {
+			c.Close()
+		}
+		if c, facts, err = r.OpenCluster(r.ctx, flags); err != nil {
+			c = nil
+		}
+		return cluster.IsTrue(facts.HasQuorum) || strings.Contains(facts.PrependFailures(""), "user name is empty")
+	})
+	return c, facts, err
+}
+
+func (r *run) examine(flags []string) (seen finding) {
+	c, facts, err := r.connect(flags)
+	if err != nil {
+		return finding{silence: err}
+	}
+	defer c.Close()
+
+	if agreement := c.Plan(r.ctx, ops.RepairCorrupt{}, facts, func(error) {}).Agreement; agreement != nil {
+		seen.Agreement = *agreement
+	}
+	if !cluster.IsTrue(facts.HasQuorum) {
+		seen.silence = errors.New(facts.PrependFailures("no member has served a read"))
+		return seen
+	}
+
+	now, revision, err := c.CountKeys(r.ctx, 0)
+	if err == nil {
+		fmt.Fprintf(r.Stdout, "\"Revision\" : %d\n\"Count\" : %d\n", revision, now.V)
+		seen.Revision = max(seen.Revision, revision)
+	}
+	if err == nil && r.Expected.Keys != nil && revision >= r.Expected.Revision {
+		seen.keys, _, err = c.CountKeys(r.ctx, max(r.Expected.Revision, 1))
+	}
+	if err != nil {
+		seen.doubts = append(seen.doubts, fmt.Sprintf("the keys could not be counted: %v.", err))
+	}
+
+	if r.RunCtl(r.ctx, append(flags, "endpoint", "status", "--cluster")) != nil {
+		seen.doubts = append(seen.doubts, "not all members respond at the client URLs in the member list. Run: etcd-monitor diagnose")
+	}
+
+	switch holders, err := c.Holders(r.ctx); {
+	case err != nil:
+		seen.doubts = append(seen.doubts, fmt.Sprintf("it is unknown whether the cluster is locked for maintenance: %v.", err))
+	case len(holders) > 0:
+		seen.doubts = append(seen.doubts, fmt.Sprintf("operations and remedies are blocked by the lock of %s, which a backup can contain. "+
+			"If that operation is no longer running, release the lock with: %s unlock", holders[0], facts.Ctl(nil)))
+	}
+	return seen
+}
+
+// doubtAboutID says why the cluster's ID does not prove the result, or returns "".
+func (r *run) doubtAboutID() string {
+	switch {
+	case r.Expected.ClusterID == "":
+		return "the plan cannot know the ID of the cluster. Check some of your keys"
+	case !r.Expected.IsAmbiguous:
+		return ""
+	}
+
+	if r.readRecord() == nil && r.record.Stage >= changed && r.isMarked(r.record.Site.DataDir) && isInUse(r.record.Site.DataDir) {
+		return ""
+	}
+	return "the old cluster may have the same token and ID. Repeat this step as root on the host of a member"
+}
+
+// judge compares a cluster with the plan. It fails on evidence that other data is served, and without an answer. It
+// only warns of everything else.
+func judge(want step.Expected, seen finding) (remarks []string, verdict error) {
+	warnings := slices.Clone(seen.Warnings)
+	switch seen.Data {
+	case "same":
+		remarks = append(remarks, "The members have the same data. Compared "+comparedOf(seen, want)+" members.")
+		warnings = append(warnings, unmatchedMembers(want.Members, seen.Compared)...)
+	case "different":
+	default:
+		warnings = append(warnings, "it is unknown whether all members agree. Repeat this step when all of them respond.")
+	}
+
+	warnings = append(warnings, seen.doubts...)
+	for _, warning := range warnings {
+		remarks = append(remarks, "Warning: "+warning)
+	}
+
+	switch other := otherData(want, seen); {
+	case other != "":
+		return remarks, fmt.Errorf("OTHER DATA IS SERVED: %s Keep clients away, and keep the old data. After a restore, replace no member: "+
+			"write one new plan for the data directory that etcd uses, and follow it on all machines, with the same file", other)
+	case seen.silence != nil:
+		return remarks, explainSilence(want, seen.silence)
+	case len(warnings) > 0:
+		return remarks, outcome("The cluster serves reads, but is NOT CONFIRMED AS USABLE. See the warnings above.")
+	}
+	return remarks, outcome("The step has succeeded. The cluster is usable, and has the planned ID, " + want.ClusterID + ".")
+}
+
+func comparedOf(seen finding, want step.Expected) string {
+	if len(want.Members) == 0 {
+		return fmt.Sprint(len(seen.Compared))
+	}
+	return fmt.Sprintf("%d of %d planned", len(seen.Compared), len(want.Members))
+}
+
+// unmatchedMembers returns a warning for each difference between the planned members and those that were compared. A
+// member may have got another name or address, but not both.
+func unmatchedMembers(planned []step.Member, compared []string) (warnings []string) {
+	for _, m := range planned {
+		url := cmp.Or(m.PeerURLs...)
+		if !slices.ContainsFunc(compared, func(c string) bool { return strings.HasPrefix(c, m.Name+"=") || strings.HasSuffix(c, "="+url) }) {
+			warnings = append(warnings, "missing from the comparison: "+m.Name+"="+url+". Finish its steps of this plan, or run etcd-monitor diagnose there.")
+		}
+	}
+
+	if len(planned) > 0 && len(planned)-len(warnings) != len(compared) {
+		warnings = append(warnings, "the cluster has members that are not in the plan.")
+	}
+	return warnings
+}
+
+// otherData returns the evidence that the cluster does not have the planned data, or "".
+func otherData(want step.Expected, seen finding) string {
+	for _, id := range seen.ClusterIDs {
+		if want.ClusterID != "" && id != want.ClusterID {
+			return fmt.Sprintf("a member of cluster %s responds, not of %s. It has its old data, followed another plan, "+
+				"or starts from another data directory than the restored one.", id, want.ClusterID)
+		}
+	}
+
+	switch {
+	case seen.Data == "different":
+		return "THE MEMBERS DIFFER."
+	case seen.Revision > 0 && seen.Revision < want.Revision:
+		return fmt.Sprintf("the revision is %d, not %d or later.", seen.Revision, want.Revision)
+	case seen.keys.OK && want.Keys != nil && seen.keys.V != int64(*want.Keys):
+		return fmt.Sprintf("revision %d has %d keys, not %d.", want.Revision, seen.keys.V, *want.Keys)
+	}
+	return ""
+}
+
+func explainSilence(want step.Expected, silence error) error {
+	hint := "Check it with your own client, or run: etcd-monitor diagnose"
+	if len(want.Members) > 1 {
+		hint += "\nIf each machine followed a plan of its own, they form no cluster: follow one new plan on all"
+	}
+	return fmt.Errorf("%w: %v\n%s", ErrNoAnswer, silence, hint) //nolint:errorlint // Its own exit code must not replace ours.
+}
