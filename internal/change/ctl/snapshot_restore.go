@@ -92,7 +92,7 @@ func (s *snapshotRestore) run(ctx context.Context, site platform.Site, stdout, s
 
 	// A script that was written for etcdctl or etcdutl would go on to start an empty etcd. It may discard stdout, and both
 	// streams may be piped to a shell.
-	warning := fmt.Errorf("NOTHING WAS RESTORED to %q. Run the printed commands; in a script, use etcdutl snapshot restore", site.DataDir)
+	warning := fmt.Errorf("NOTHING WAS RESTORED to %q. Run the printed commands; in a script, use etcdutl snapshot restore", r.Site.DataDir)
 	fmt.Fprintf(stderr, "# etcd-monitor: warning: %v.\n", warning)
 	if expectsRestore := s.target.directories.flag.given && !s.target.local && s.target.platform == "" && !isJSON; expectsRestore {
 		return cli.ExitError(exitNotDone, cli.LoggedError(warning))

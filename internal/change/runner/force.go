@@ -23,6 +23,9 @@ const forceVariable = "ETCD_FORCE_NEW_CLUSTER"
 // forcedStartTime allows for a large database, and for a kubelet that must pull the image.
 const forcedStartTime = 10 * time.Minute
 
+// electionTime is ample for a member to elect itself. etcd allows an election timeout of at most 50 seconds.
+const electionTime = 2 * time.Minute
+
 // forcing is one way to pass the flag. remove must succeed if there is nothing to remove.
 type forcing struct {
 	where       string
@@ -33,16 +36,36 @@ func (r *run) forcing() forcing {
 	switch {
 	case r.site.ConfigFile != "": // etcd then ignores flags and variables.
 		return forcing{where: r.site.ConfigFile, add: r.addForceKey, remove: r.removeForceKey}
+	case r.foreignConfigFile() != "":
+		nothing := func() error { return nil }
+		return forcing{where: "your line in " + r.foreignConfigFile(), add: nothing, remove: nothing}
 	case platform.IsStaticPod(r.site):
 		return forcing{where: r.manifest(), add: r.addForceFlag, remove: r.removeForceFlag}
 	}
 	return forcing{where: "a drop-in for its unit", add: r.addForceVariable, remove: r.removeForceVariable}
 }
 
+// foreignConfigFile returns etcd's configuration file if a step cannot add a line to it, as with JSON, or else "".
+func (r *run) foreignConfigFile() string {
+	if r.etcd == nil || r.site.ConfigFile != "" {
+		return ""
+	}
+
+	if file, isNamed := r.etcd.Settings.ConfigFile(); isNamed {
+		return file.Value.String()
+	}
+	return ""
+}
+
 // requireForceable fails if the flag could not be passed. It belongs before the stop.
 func (r *run) requireForceable() error {
 	switch {
 	case r.site.ConfigFile != "":
+	case r.foreignConfigFile() != "":
+		if given := r.etcd.Settings.Get(host.ForceNewCluster); !given.On() && !given.Value.Unknown() {
+			return fmt.Errorf("etcd reads its settings from %s, which this step cannot edit. "+
+				"Set force-new-cluster: true there, repeat the step, and remove the setting afterwards", r.foreignConfigFile())
+		}
 	case platform.IsStaticPod(r.site):
 		text, _, err := r.readManifest()
 		if _, ok := platform.WithForceFlag(text); err == nil && !ok {
@@ -69,6 +92,13 @@ func (r *run) willForceNewCluster() {
 	r.will("start etcd once with --force-new-cluster, by way of "+way.where, func() error {
 		return errors.Join(first(way.add, r.startForced, r.awaitNewCluster), way.remove())
 	})
+	r.remindOfForceKey()
+}
+
+func (r *run) remindOfForceKey() {
+	if file := r.foreignConfigFile(); file != "" {
+		r.byHand = "Remove force-new-cluster from " + file + " now. At a later start, it would split the cluster."
+	}
 }
 
 func (r *run) startForced() error {
@@ -76,7 +106,7 @@ func (r *run) startForced() error {
 	case !platform.IsStaticPod(r.site):
 		_, start := r.prepareCommand(r.site.StartAndWait()[0])
 		return start()
-	case r.site.ConfigFile != "":
+	case !exists(r.manifest()): // The flag is in a configuration file.
 		return r.unpark(r.manifest())
 	}
 	return nil // The manifest with the flag starts it.
@@ -84,16 +114,29 @@ func (r *run) startForced() error {
 
 // awaitNewCluster waits until etcd has used the flag. Neither the kubelet nor a unit with Type=simple reports that.
 func (r *run) awaitNewCluster() error {
-	isFounded := false
+	var isFounded, isIgnored bool
+	lastHope := time.Now()
 	r.await(forcedStartTime, func() bool {
-		isFounded = r.isNewCluster()
-		return isFounded || r.hasEnded()
+		if isFounded = r.isNewCluster(); !isFounded && !r.answersWithoutLeader() {
+			lastHope = time.Now()
+		}
+		isIgnored = time.Since(lastHope) > electionTime
+		return isFounded || isIgnored || r.hasEnded()
 	})
 
-	if !isFounded {
-		return errors.Join(errors.New("etcd has not formed a new cluster. To find out why, run: sudo etcd-monitor diagnose"), r.ctx.Err())
+	switch {
+	case isFounded:
+		return nil
+	case isIgnored:
+		return errors.New("etcd runs without a leader, so the flag has not reached it, as happens with a wrapper. " +
+			"Set force-new-cluster where etcd gets its settings, repeat the step, and remove the setting afterwards")
 	}
-	return nil
+	return errors.Join(errors.New("etcd has not formed a new cluster. To find out why, run: sudo etcd-monitor diagnose"), r.ctx.Err())
+}
+
+func (r *run) answersWithoutLeader() bool {
+	standing, isKnown := r.askOwn(ownerOfData(r.dir))
+	return isKnown && !standing.HasLeader
 }
 
 // isNewCluster reports whether the survivor runs as a cluster of its own. Its data shows that if it cannot be asked.

@@ -18,7 +18,7 @@ func (r *run) discard() error {
 	}
 	if r.WasStopped { // A running etcd would mean the wrong host, or a member that has been replaced since.
 		r.check(func() error {
-			if isInUse(r.dir) {
+			if r.isInUse(r.dir) {
 				return errors.New("etcd is running here. If this is the member to replace, stop it first")
 			}
 			return nil

@@ -144,11 +144,13 @@ func (r *run) findEtcdDir() {
 		return
 	}
 
-	// The processes of several members do not show which of them is meant.
-	if len(r.Machines.Own) != 1 || (r.holdsOwnData(r.Site.DataDir) && isInUse(r.Site.DataDir)) {
+	// The processes of several members do not show which of them is meant. Nor do they on another member's machine.
+	planned := r.Site.DataDir
+	isOthers := slices.Contains(step.IDs(r.Machines.Others...), ownerOfData(planned))
+	if len(r.Machines.Own) != 1 || isOthers || (r.holdsOwnData(planned) && r.isInUse(planned)) {
 		return
 	}
-	for _, open := range local.OpenDataDirs() {
+	for _, open := range r.openData() {
 		if !open.IsDatabase || !slices.Contains(r.stayingIDs(), ownerOfData(open.FromHere)) {
 			continue
 		}

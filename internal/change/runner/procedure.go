@@ -72,7 +72,7 @@ func (r *run) queueNeeds() {
 		case step.NoOtherBackup:
 			r.check(r.requireNoOtherBackup)
 		case step.RoomBeside:
-			if isInUse(r.dir) { // etcd releases its spare file when it stops.
+			if r.isInUse(r.dir) { // etcd releases its spare file when it stops.
 				r.room.release(r.dir, spare)
 			}
 			r.room.take(r.dir, r.Bytes+restoreOverhead)
@@ -219,7 +219,7 @@ func (r *run) replaceServer() error {
 
 // requireNoWorkingMember refuses a server whose member votes in a working cluster. Deleting its node would have ended that.
 func (r *run) requireNoWorkingMember() error {
-	if r.etcd == nil || !isInUse(r.dir) {
+	if r.etcd == nil || !r.isInUse(r.dir) {
 		return nil
 	}
 

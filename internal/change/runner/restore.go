@@ -45,7 +45,7 @@ func (r *run) copyBackup() error {
 	}
 
 	r.room.take(filepath.Dir(file), r.Backup.Size)
-	if isInUse(r.dir) && isSameDisk(filepath.Dir(file), r.dir) { // The restore will need this much anyway.
+	if r.isInUse(r.dir) && isSameDisk(filepath.Dir(file), r.dir) { // The restore will need this much anyway.
 		r.room.take(filepath.Dir(file), min(r.Backup.Size, memberReserve))
 	}
 	r.will("write the database in "+r.Backup.Source+" to "+file, r.writeBackup)
@@ -115,7 +115,7 @@ func (r *run) prepare() error {
 	r.will("", r.createDataDir)
 	r.willRecord(prepared)
 
-	size := sizeOf(r.Backup.File)
+	size := r.backupSize()
 	if free := freeBytes(r.dir) + usedBytes(r.stage()); free >= size+restoreOverhead+memberReserve {
 		r.willRestore(r.Backup.File, size, own.Name, own.PeerURLs)
 		return nil
@@ -126,6 +126,9 @@ func (r *run) prepare() error {
 	r.check(r.requireReadable)
 	return nil
 }
+
+// backupSize allows for a database that has grown since the plan has read it.
+func (r *run) backupSize() int64 { return max(r.Backup.Size, sizeOf(r.Backup.File)) }
 
 func (r *run) sayDataDir() {
 	switch {
@@ -162,7 +165,7 @@ func (r *run) requireRoomToSwap() error {
 	var later room
 	later.release(r.dir, usedBytes(r.stage())+usedBytes(spareFiles(r.dir+"/member")...))
 	later.move(r.dir, usedBytes(r.dir+"/member"))
-	later.take(r.dir, sizeOf(r.Backup.File)+restoreOverhead)
+	later.take(r.dir, r.backupSize()+restoreOverhead)
 	return later.check()
 }
 
@@ -221,7 +224,7 @@ func (r *run) swap() error {
 	r.willFreeData()
 	r.willMoveAside(usedBytes(r.dir + "/member"))
 	if !isStaged {
-		r.willRestore(r.Backup.File, sizeOf(r.Backup.File), own.Name, own.PeerURLs)
+		r.willRestore(r.Backup.File, r.backupSize(), own.Name, own.PeerURLs)
 	}
 	r.willPutInPlace()
 	r.willRecord(changed)
@@ -240,7 +243,7 @@ func (r *run) retire() error {
 		return err
 	}
 
-	hasLeft := r.holdsOwnData(r.dir) && !isInUse(r.dir)
+	hasLeft := r.holdsOwnData(r.dir) && !r.isInUse(r.dir)
 	if !hasLeft {
 		err := r.requireYes("This machine has no restored data. If it is to stay a member, do the earlier steps here. Otherwise, stop its etcd for good with:")
 		if err != nil {
@@ -289,5 +292,5 @@ func (r *run) isStarted() bool {
 	if platform.IsStaticPod(r.site) {
 		return r.arePodsBack()
 	}
-	return isInUse(r.dir)
+	return r.isInUse(r.dir)
 }

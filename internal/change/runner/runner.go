@@ -46,6 +46,7 @@ type Options struct {
 // system is what a step needs of the machine, apart from its files. Tests replace it.
 type system struct {
 	look     func(context.Context) *host.Host
+	openData func() []local.OpenData
 	lookUp   func(name string) []netip.Addr
 	ask      func(ctx context.Context, tls config.TLS, url string) cluster.Opt[look.Standing]
 	programs programs
@@ -59,7 +60,8 @@ func Run(ctx context.Context, s step.Step, o Options) error {
 	}
 
 	r := &run{ctx: ctx, Step: s, Options: o, system: system{
-		look: local.Look, lookUp: local.NewLookUp(ctx), ask: look.AskStanding, programs: installed{}, dropIns: "/run/systemd/system",
+		look: local.Look, openData: local.OpenDataDirs, lookUp: local.NewLookUp(ctx), ask: look.AskStanding,
+		programs: installed{}, dropIns: "/run/systemd/system",
 	}}
 	return r.carryOut()
 }

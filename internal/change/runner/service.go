@@ -22,16 +22,16 @@ const (
 
 // isInUse reports whether a program may be using the data. etcd locks its database with flock(2), which shows from any
 // container. Open files also show other programs, and an etcd whose database was deleted.
-func isInUse(dataDir string) bool {
+func (r *run) isInUse(dataDir string) bool {
 	if isLocked(dataDir + "/member/snap/db") {
 		return true
 	}
-	return slices.ContainsFunc(local.OpenDataDirs(), func(open local.OpenData) bool { return isSameFile(open.FromHere, dataDir) })
+	return slices.ContainsFunc(r.openData(), func(open local.OpenData) bool { return isSameFile(open.FromHere, dataDir) })
 }
 
 // isStopped also asks the platform, because the member that it would stop may use another directory.
 func (r *run) isStopped() bool {
-	if isInUse(r.dir) {
+	if r.isInUse(r.dir) {
 		return false
 	}
 
@@ -65,7 +65,7 @@ func (r *run) unitProperty(name string) string {
 }
 
 func (r *run) requireUnused() error {
-	if !isInUse(r.dir) {
+	if !r.isInUse(r.dir) {
 		return nil
 	}
 
@@ -76,7 +76,7 @@ func (r *run) requireUnused() error {
 }
 
 func (r *run) awaitUnused() error {
-	r.await(settleTime, func() bool { return !isInUse(r.dir) })
+	r.await(settleTime, func() bool { return !r.isInUse(r.dir) })
 	return r.requireUnused()
 }
 
@@ -128,7 +128,7 @@ func (r *run) willStart(alone bool) {
 
 // runs reports whether etcd has opened the data. The operator may have confirmed that it uses another directory.
 func (r *run) runs() bool {
-	return isInUse(r.dir) || (r.etcdDir != "" && !r.inContainer && isInUse(r.etcdDir))
+	return r.isInUse(r.dir) || (r.etcdDir != "" && !r.inContainer && r.isInUse(r.etcdDir))
 }
 
 var errEtcdEnded = errors.New("etcd has ended after its start. To find out why, run: sudo etcd-monitor diagnose")

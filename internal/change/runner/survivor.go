@@ -75,7 +75,7 @@ func (r *run) found() error {
 
 func (r *run) willForceAndRecord() {
 	r.willForceNewCluster()
-	if r.byHand == "" {
+	if r.site.ForceByHand() == "" {
 		r.willRecord(started)
 	}
 }
@@ -86,6 +86,7 @@ func (r *run) resumeForcing() {
 	r.will("remove --force-new-cluster, if an earlier attempt has left it", r.forcing().remove)
 
 	if isFounded {
+		r.remindOfForceKey()
 		r.will("finish what an earlier attempt began", func() error { return r.writeRecord(started) })
 		return
 	}

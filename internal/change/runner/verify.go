@@ -60,7 +60,17 @@ func (r *run) flagsForVerify() ([]string, error) {
 	case os.Getenv("ETCDCTL_ENDPOINTS") != "":
 		return nil, nil
 	}
-	return []string{"--local"}, nil
+
+	// Among several clusters on this host, --local could not choose.
+	r.host, r.Machines.Own = r.look(r.ctx), r.Expected.Members
+	own := r.findEtcd()
+	if len(r.host.Members) < 2 || own == nil || own.Connection.Endpoint == "" || !own.GetsLogin() {
+		return []string{"--local"}, nil
+	}
+
+	c := own.Connection
+	flags := []string{"--endpoints=" + c.Endpoint, "--cacert=" + c.CA, "--cert=" + c.Cert, "--key=" + c.Key, "--tls-server-name=" + c.ServerName}
+	return slices.DeleteFunc(flags, func(flag string) bool { return strings.HasSuffix(flag, "=") }), nil
 }
 
 // connect waits until the cluster has a quorum, or says that it needs a login. c is nil if ctl cannot connect at all.
@@ -132,7 +142,7 @@ func (r *run) doubtAboutID() string {
 		return ""
 	}
 
-	if r.readRecord() == nil && r.record.Stage >= changed && r.isMarked(r.record.Site.DataDir) && isInUse(r.record.Site.DataDir) {
+	if r.readRecord() == nil && r.record.Stage >= changed && r.isMarked(r.record.Site.DataDir) && r.isInUse(r.record.Site.DataDir) {
 		return ""
 	}
 	return "the old cluster may have the same token and ID. Repeat this step as root on the host of a member"

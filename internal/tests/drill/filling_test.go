@@ -147,14 +147,14 @@ func diagnosedRepair(m *Machine, flags ...string) string {
 	return commands[0]
 }
 
-var inSentence = regexp.MustCompile("`([^`]+)`|(" + printedBlock + `)|(?m:^ {7}(\S.*))`)
+var inSentence = regexp.MustCompile("`([^`]+)`" + `|(?m:^ {7}(\S.*))`)
 
 // quoted returns the commands in the sentences of an output that match the expression.
 func quoted(s *Site, output, expression string) []string {
 	s.T.Helper()
 	var commands []string
 	for _, match := range inSentence.FindAllStringSubmatch(output, -1) {
-		if command := match[1] + match[2] + match[3]; regexp.MustCompile(expression).MatchString(command) {
+		if command := match[1] + match[2]; regexp.MustCompile(expression).MatchString(command) {
 			commands = append(commands, command)
 		}
 	}

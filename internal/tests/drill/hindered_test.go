@@ -95,7 +95,7 @@ func (d *disaster) pasteOnWorking(m *Machine, text string) {
 	output := m.Try(d.hindered(text))
 
 	// This refusal comes after the command to stop, which misses a member that the drill has started by hand.
-	triedToStop := strings.Contains(output, "The data is in use")
+	triedToStop := strings.Contains(output, "is in use. Stop etcd first")
 	if triedToStop || !m.Running() || m.PID() != before {
 		d.T.Fatalf("with %s, the steps have stopped %s in a working cluster", d.obstacle, m.Name())
 	}

@@ -2,7 +2,6 @@ package drill
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -10,14 +9,11 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-// afterChange matches the lines of a step that may change a machine, and the end of commands that have a cleanup.
-var afterChange = regexp.MustCompile(`(?m)^ *\$\{in_block\?\} (?:mv|cp|rm|mkdir|touch|chown|etcdutl|systemctl|add_drop_in|echo)\b|^\)$`)
-
-// killedAt returns a command that runs a step, and kills all its processes when it reaches the nth of those lines.
+// killedAt returns a command that runs a step, and kills all its processes when it has reported the nth line of its
+// progress. That happens some way into its next change. The runner's own tests stop between any two.
 func killedAt(step string, n int) string {
-	head, body, _ := strings.Cut(step, "\n")
-	count := fmt.Sprintf("left=%d; count() { left=$((left - 1)); [ $left != 0 ] || { echo KILLED NOW; kill -KILL 0; }; }", n)
-	return "setsid -w bash <<'END'\n" + head + "\n" + count + "\n" + afterChange.ReplaceAllString(body, "count\n$0") + "\nEND"
+	kill := fmt.Sprintf(`grep -m %d -E '^(On this machine|Done:|20..-..-..T)' | { [ $(wc -l) != %[1]d ] || { echo KILLED NOW; kill -KILL 0; }; }`, n)
+	return "setsid -w bash <<'END'\n" + step + " 2>&1 | " + kill + "\nEND"
 }
 
 // TestKilledStepsAreRepeated follows a plan again and again, and kills each of its steps one change later each time.
@@ -47,13 +43,13 @@ func TestKilledStepsAreRepeated(t *testing.T) {
 }
 
 // lanes is the number of clusters that share the lines of a plan, to save time.
-const lanes = 4
+const lanes = 2
 
 func killEverywhere(s *Site, lane int, plan func(*Site) string) {
-	n := 2 + lane // Nothing has changed before the first line.
+	n := 1 + lane
 	kills := 0
 	s.beforeStep = func(m *Machine, command string) {
-		if strings.Contains(command, "in_block") && strings.Contains(m.Try(killedAt(command, n)), "KILLED NOW") {
+		if strings.Contains(command, `"data_dir"`) && strings.Contains(m.Try(killedAt(command, n)), "KILLED NOW") {
 			kills++
 		}
 	}

@@ -24,23 +24,23 @@ var obstacleDrills = []Drill{{
 
 		etcdtest.OK(s.T, s.Cluster.CutClient(1))
 		etcdtest.OK(s.T, s.Cluster.CutClient(2))
-		plan := m1.Run("etcd-monitor ctl repair quorum")
+		plan := m1.Run("etcd-monitor ctl repair quorum --use=m1") // The others' data is on this host too.
 		restore := m1.Run("etcd-monitor ctl repair quorum --snapshot=b.db --use=b.db")
 		etcdtest.OK(s.T, s.Cluster.HealClient(1))
 		etcdtest.OK(s.T, s.Cluster.HealClient(2))
 
 		others := stepWith(s, plan, "every other machine")
 		s.RequireOutput(m2.RunExpectingFailure(without(s, others, "curl", "etcdctl")), "has a quorum")
-		s.RequireOutput(m2.RunExpectingFailure(without(s, others, "etcd-monitor", "curl")), "has a quorum")
-		s.RequireOutput(m1.RunExpectingFailure(without(s, stepWith(s, plan, "keep a copy"), "etcd-monitor")), "has a quorum")
+		s.RequireOutput(m1.RunExpectingFailure(stepWith(s, plan, "keep a copy")), "has a quorum")
 
 		m2.Run(stepWith(s, restore, "machine of m2"))
 		for _, text := range []string{"every member above", "any other machine"} {
-			s.RequireOutput(m2.RunExpectingFailure(without(s, stepWith(s, restore, text), "etcd-monitor")), "has a quorum")
+			s.RequireOutput(m2.RunExpectingFailure(stepWith(s, restore, text)), "has a quorum")
 		}
 
 		elsewhere := strings.ReplaceAll(others, "/var/lib/etcd", "/var/lib/etcd/wrong")
-		s.RequireOutput(m2.RunExpectingFailure(without(s, elsewhere, "etcd-monitor", "curl", "etcdctl")), "Cannot find out")
+		s.RequireOutput(m2.RunExpectingFailure(elsewhere), "has a quorum")
+		s.RequireOutput(m2.RunExpectingFailure(strings.ReplaceAll(elsewhere, "http://", "https://")), "Cannot find out")
 
 		s.Cluster.Heal()
 		s.AwaitRecovery(3)
@@ -61,12 +61,12 @@ var obstacleDrills = []Drill{{
 		s.AwaitRecovery(1)
 	},
 }, {
-	Name:    "obstacle: a machine lacks etcd-monitor",
+	Name:    "obstacle: a machine lacks curl and etcdctl",
 	Options: etcdtest.Options{Members: 2, TLS: etcdtest.TLS{Client: true, ClientAuth: true}},
 	Run: func(s *Site) {
 		m1, m2 := s.Machine(1), s.Machine(2)
 		m2.Crash()
-		step := without(s, stepWith(s, m1.Run("etcd-monitor ctl repair quorum"), "keep a copy"), "etcd-monitor")
+		step := without(s, stepWith(s, m1.Run("etcd-monitor ctl repair quorum"), "keep a copy"), "curl", "etcdctl")
 
 		m2.Run("systemctl start etcd")
 		s.AwaitRecovery(2)
@@ -87,8 +87,8 @@ var obstacleDrills = []Drill{{
 		moveToDisk(m1, "170000000") // The write-ahead log takes 128 MB, and a database up to 17.
 		plan := m1.Run("etcd-monitor ctl snapshot restore b.db")
 
-		ofLargeBackup := strings.ReplaceAll(plan, "$(stat -Lc %s b.db)", "200000000")
-		s.RequireOutput(m1.RunExpectingFailure(ofLargeBackup), "bytes are needed")
+		m1.Run("truncate -s 200000000 large.db")
+		s.RequireOutput(m1.RunExpectingFailure(withoutChecksum(plan, "b.db", "large.db")), "bytes are needed")
 		m1.Run("cp b.db intact.db", "truncate -s 1M b.db")
 		s.RequireOutput(m1.RunExpectingFailure(plan), "is damaged")
 
@@ -125,6 +125,11 @@ func stepWith(s *Site, plan, text string) string {
 	}
 	s.T.Fatalf("no step has %q:\n%s", text, plan)
 	return ""
+}
+
+// withoutChecksum returns steps that read another backup, whatever it holds.
+func withoutChecksum(steps, planned, other string) string {
+	return regexp.MustCompile(`"`+planned+`",(.*?),"sha256":"\w+"`).ReplaceAllString(steps, `"`+other+`",$1`)
 }
 
 // without returns a command that runs a text without a terminal, and without these programs.

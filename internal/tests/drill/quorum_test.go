@@ -171,7 +171,7 @@ var quorumDrills = []Drill{{
 		// The operator gets round the check.
 		m1.Run("cp first.db b.db", stepWith(s, plan, "machine of m1"))
 		s.Machine(2).Run(stepWith(s, plan, "machine of m2"))
-		m3.Run(strings.Replace(ofM3, "snapshot restore b.db", "snapshot restore second.db", 1))
+		m3.Run(withoutChecksum(ofM3, "b.db", "second.db"))
 		for _, step := range []string{"every member above", "every machine with restored data"} {
 			for _, m := range s.Machines() {
 				m.Run(stepWith(s, plan, step))
@@ -333,7 +333,7 @@ func originOf(s *Site, printed string) *Machine {
 	return s.Machine(1)
 }
 
-// printPlan follows a section of the runbook. It then repeats it without --out, and returns the blocks to paste.
+// printPlan follows a section of the runbook. It then repeats it without --out, and returns the steps to paste.
 func (m *Machine) printPlan(section string) string {
 	m.site.T.Helper()
 	m.site.RequireOutput(m.Follow(section), "sudo sh plan/")
@@ -346,21 +346,21 @@ func (m *Machine) printPlan(section string) string {
 }
 
 // carryOut runs the steps that `repair quorum` or `snapshot restore` has printed, each on the
-// machines that its text names, and each block in a shell of its own.
+// machines that its text names, and each command in a shell of its own.
 func carryOut(s *Site, printed string) {
 	s.T.Helper()
 	numbered := func(match []string) *Machine { return s.Machine(int(match[1][0] - '0')) }
 	origin := originOf(s, printed)
 	restored := func(m *Machine) bool { return strings.Contains(printed, "On the machine of "+m.Name()+" ") }
 
-	s.RequireOutput(printed, "sudo -i")
+	s.RequireOutput(printed, "as root")
 	if strings.Contains(printed, "What is left of cluster") {
 		s.RequireOutput(printed, "To prevent a repeat")
 	}
 
-	outline := s.Find(printed, `(?m)^(# Outline\n#   Lost: .+\n(#   Step \d+, .+: .+\n)+)(?:#   (?:Members,|Warning:) .+\n)*\n`)
-	if lines := strings.Count(outline, "\n"); lines > 25 || lines != len(Steps(printed))+2 {
-		s.T.Errorf("the outline is too long, or omits steps:\n%s", outline)
+	s.RequireOutput(printed, "#   Lost: ")
+	if words := regexp.MustCompile(`(?m)^#`).FindAllString(printed, -1); len(words) > 40 {
+		s.T.Errorf("the plan does not fit on a screen:\n%s", printed)
 	}
 
 	for _, step := range Steps(byHand.Replace(printed)) {

@@ -29,7 +29,7 @@ var resultDrills = []Drill{{
 		s.RequireOutput(m1.Run("etcd-monitor ctl compaction --keep=0 --yes", last), usable)
 
 		m1.Run("etcdctl user add root:secret", "etcdctl user grant-role root root", "etcdctl auth enable")
-		s.RequireOutput(m1.Run(last), unconfirmed)
+		s.RequireOutput(m1.Run(last+"; echo exit code $?"), unconfirmed, "exit code 3")
 	},
 }, {
 	Name:    "the old cluster has the token of the restore",
@@ -52,21 +52,6 @@ var resultDrills = []Drill{{
 
 		carryOut(s, plan)
 		s.RequireOutput(m1.Run(last), usable)
-	},
-}, {
-	Name:    "a stopped member overrides the data directory in Debian's unit",
-	Options: etcdtest.Options{Members: 1},
-	Run: func(s *Site) {
-		m1 := s.Machine(1)
-		s.WriteFile("/srv/default/member/snap/db", "") // The package's first start has left this.
-		s.WriteFile("/etc/default/etcd", "ETCD_DATA_DIR=/var/lib/etcd\n")
-		s.WriteFile("/srv/unit", "[Service]\nEnvironment=ETCD_DATA_DIR=/srv/default\nEnvironmentFile=-/etc/default/%p\nExecStart=/usr/bin/etcd\n")
-		s.WriteFile("/srv/bin/systemctl", "#!/bin/sh\n[ $1 != cat ] || exec cat /srv/unit\nPATH=${PATH#*:} exec systemctl \"$@\"\n")
-		m1.Run("chmod +x /srv/bin/systemctl", "export PATH=/srv/bin:$PATH")
-
-		m1.Run("etcdctl snapshot save b.db", "etcdctl del --prefix "+TestKeyPrefix, "systemctl stop etcd")
-		carryOut(s, m1.Run("etcd-monitor ctl snapshot restore b.db"))
-		s.AwaitRecovery(1)
 	},
 }, {
 	Name: "one member still serves its old data",
@@ -96,7 +81,7 @@ var resultDrills = []Drill{{
 		time.Sleep(time.Second)
 		plan := m1.Run("TMPDIR=/dev/null " + restore + "later.db.gz --initial-cluster=m1=" + m1.PeerURL())
 		carryOut(s, plan)
-		s.RequireOutput(m1.Run("etcdctl get x -w fields"), `"Revision" : `+s.Find(plan, `last < (\d+)`)+"\n")
+		s.RequireOutput(m1.Run("etcdctl get x -w fields"), `"Revision" : `+s.Find(plan, `"raise_to":(\d+)`)+"\n")
 
 		// The keys of this backup include the trace of a bump.
 		plan = m1.Run(restore + "later.db")

@@ -45,8 +45,8 @@ kubectl() { crictl; }
 kubeadm() { crictl; }
 `
 
-// installFakeCommands writes the fake commands to dir as executables. Steps that start their own shell need
-// them, because they do not inherit the shell functions.
+// installFakeCommands writes the fake commands to dir as executables. The steps of a plan need them,
+// because they run in another program.
 func installFakeCommands(dir string) error {
 	const program = "#!/usr/bin/env bash" + fakeCommands + `"${0##*/}" "$@"`
 	for _, name := range []string{"systemctl", "crictl", "docker", "kubectl", "kubeadm"} {

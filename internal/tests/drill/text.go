@@ -44,28 +44,14 @@ func sections(page string) []section {
 	return all
 }
 
-var heredocStart = regexp.MustCompile(`3<<'(\w+)'`)
-
 var functionHead = regexp.MustCompile(`^\w+\(\) \{`)
 
 // splitCommands splits a script into commands. Each line is one command, unless it ends in a backslash, a pipe or &&,
-// or starts a function definition or a here-document.
+// or starts a function definition.
 func splitCommands(script string) []string {
 	var commands []string
-	var open, terminator string
+	var open string
 	for line := range strings.Lines(script) {
-		if head := heredocStart.FindStringSubmatch(line); head != nil && terminator == "" {
-			terminator = head[1]
-		}
-		if terminator != "" {
-			open += line
-			if strings.TrimSuffix(line, "\n") == terminator {
-				commands = append(commands, strings.TrimSpace(open))
-				open, terminator = "", ""
-			}
-			continue
-		}
-
 		line = strings.TrimSpace(line)
 		if open == "" && (line == "" || line[0] == '#') {
 			continue
@@ -82,12 +68,9 @@ func splitCommands(script string) []string {
 	return commands
 }
 
-const printedBlock = `(?ms:^(?:LAST_STATUS=\S+ )?sh -eu .*?^STEP$)`
+var printedCommand = regexp.MustCompile(`(?m)^\s*(?:\$ )?((?:\[ |\{ |sh -c |export |[A-Z_]+=|(?:etcd-monitor|etcdctl|etcdutl|systemctl|journalctl|crictl|openssl|iostat|vmstat|ping|df|mv|cp|chown|mkdir) ).*)$`)
 
-var printedCommand = regexp.MustCompile(`(?m)^\s*(?:\$ )?(` + printedBlock +
-	`|(?:\[ |\{ |sh -c |export |[A-Z_]+=|(?:etcd-monitor|etcdctl|etcdutl|systemctl|journalctl|crictl|openssl|iostat|vmstat|ping|df|mv|cp|chown|mkdir) ).*)$`)
-
-// PrintedCommands extracts the commands from a program's output, in order. A command is a single line or a multi-line block.
+// PrintedCommands extracts the commands from a program's output, in order.
 func PrintedCommands(output string) []string {
 	var commands []string
 	for _, m := range printedCommand.FindAllStringSubmatch(output, -1) {
@@ -99,7 +82,7 @@ func PrintedCommands(output string) []string {
 // Step is a numbered step, as `repair quorum` and `snapshot restore` print it.
 type Step struct {
 	Text     string
-	Commands []string // the step's shell commands, as printed for a host with systemd
+	Commands []string // as printed for a shell
 }
 
 var stepNumber = regexp.MustCompile(`(?m)^# \d+\. `)

@@ -1,0 +1,515 @@
+package runner
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/look"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
+)
+
+func prepareM1(m *machine) step.Step { return m.restore().prepare[1] }
+func prepareM2(m *machine) step.Step { return m.restore().prepare[2] }
+func retire(m *machine) step.Step    { return m.restore().retire }
+
+func part(n int) func(*machine) step.Step { return func(m *machine) step.Step { return m.part(n) } }
+
+func TestStepsRefuseOnlyAnotherMembersMachine(t *testing.T) {
+	type placement struct {
+		data, copy  uint64
+		addresses   []int
+		refusal     string // the member whose machine it is, or "" if the step must run
+		confirmable bool
+	}
+	notOfM1 := []placement{
+		{data: 2, addresses: []int{2}, refusal: "m2"},
+		{data: 3, refusal: "m3"},                            // behind NAT
+		{addresses: []int{3}, refusal: "m3"},                // without data
+		{data: 2, addresses: []int{1, 2, 3}, refusal: "m2"}, // a shared host, but the directory of another
+		{data: 1, addresses: []int{1}},
+		{data: 1, addresses: []int{1, 2, 3}},
+		{data: 1, addresses: []int{9}}, // The data was carried to a new machine.
+	}
+	clone := placement{data: 1, addresses: []int{2}, refusal: "m2", confirmable: true}
+	ofM1 := []placement{
+		{data: 1, addresses: []int{1}, refusal: "m1"},
+		{data: 1, addresses: []int{2}, refusal: "m1", confirmable: true},
+		{addresses: []int{1}, refusal: "m1", confirmable: true},
+		{data: 2, addresses: []int{1}},
+		{addresses: []int{1, 2, 3}},
+		{},
+	}
+	forRestore := []placement{
+		{data: 2, addresses: []int{2}, refusal: "m2"},
+		{data: 4, addresses: []int{4}, refusal: "m4"},
+		{data: 3, refusal: "m3", confirmable: true},
+		{addresses: []int{3}, refusal: "m3", confirmable: true},
+		{data: 2, addresses: []int{1, 2, 3}, refusal: "m2", confirmable: true},
+		{data: 1, addresses: []int{1}},
+		{data: 1, addresses: []int{2}},
+		{data: 2, addresses: []int{1}},
+		{data: 4, addresses: []int{1}},
+		{data: 9},
+		{addresses: []int{1, 2}},
+		{},
+	}
+
+	plain := []platform.Name{platform.Systemd, platform.Kubeadm, platform.Compose, platform.Pod, ""}
+	rancher := []platform.Name{platform.K3s, platform.RKE2}
+	for name, c := range map[string]struct {
+		step       func(*machine) step.Step
+		platforms  []platform.Name
+		placements []placement
+	}{
+		"prepare":      {step: prepareM1, platforms: plain, placements: forRestore},
+		"retire":       {step: retire, platforms: plain[:1], placements: []placement{{data: 2, addresses: []int{2}, refusal: "m2", confirmable: true}, {data: 2}, {data: 4, addresses: []int{2}}}},
+		"force":        {step: (*machine).force, platforms: plain, placements: append(slices.Clip(notOfM1), clone)},
+		"from a copy":  {step: (*machine).forceFromCopy, platforms: plain[:1], placements: []placement{{data: 2, copy: 2, refusal: "m2"}, {copy: 1}, {copy: 1, data: 9, addresses: []int{1}}}},
+		"own database": {step: (*machine).restoreOwn, platforms: plain[:1], placements: append(slices.Clip(notOfM1), clone)},
+		"repair":       {step: (*machine).repair, platforms: plain[:1], placements: notOfM1},
+		"empty":        {step: (*machine).empty, platforms: plain, placements: ofM1},
+		"reset":        {step: part(2), platforms: rancher, placements: append(slices.Clip(notOfM1), clone)},
+		"rejoin":       {step: part(3), platforms: rancher, placements: ofM1},
+		"OpenShift":    {step: part(1), platforms: []platform.Name{platform.OpenShift}, placements: notOfM1},
+	} {
+		for _, on := range c.platforms {
+			for _, p := range c.placements {
+				t.Run(fmt.Sprintf("%s on %q %v", name, on, p), func(t *testing.T) {
+					onMachine(t, on, func(m *machine) {
+						m.addresses = p.addresses
+						m.writeData(m.etcdDir, p.data)
+						m.writeData("copy", p.copy)
+
+						if p.refusal != "" {
+							refusal := m.refuses(c.step(m), "looks like the machine of "+p.refusal)
+							if refusal.says("confirm it") != p.confirmable {
+								m.t.Fatal(refusal)
+							}
+							if !p.confirmable {
+								return
+							}
+							m.confirm(refusal)
+						}
+
+						if r := m.do(c.step(m)); !r.changed {
+							m.t.Error(r)
+						}
+					})
+				})
+			}
+		}
+	}
+}
+
+func TestConfirmationFitsOneMachineAndOnePlan(t *testing.T) {
+	onMachine(t, platform.Systemd, func(m *machine) {
+		m.writeData(m.etcdDir, 1)
+		m.addresses = []int{2}
+		m.confirm(m.refuses(m.empty(), "or a copy of it"))
+
+		m.addresses = []int{3}
+		m.refuses(m.empty(), "confirm it")
+
+		m.addresses, m.site.PlanID = []int{2}, "2"
+		m.refuses(m.empty(), "confirm it")
+	})
+}
+
+// The old machine still maps its own name to a loopback address, although that name now belongs to the new one.
+func TestMachineThatGaveUpItsNameCanBeRetired(t *testing.T) {
+	onMachine(t, platform.Systemd, func(m *machine) {
+		s := m.restore(func(r *snapshot.Restore) {
+			r.Members, r.Listed = r.Members[:1], r.Listed[:1]
+			r.Members[0].PeerURLs, r.Listed[0].PeerURLs = []string{"http://own-name:2380"}, []string{"http://own-name:2380"}
+		}).retire
+		m.is(1)
+		m.start()
+
+		refusal := m.refuses(s, "the machine of m1")
+		m.confirm(refusal)
+		if m.do(s); refusal.says("run the step for") || m.database != nil {
+			m.t.Error(refusal)
+		}
+	})
+}
+
+// Behind NAT, or after a rollback of the virtual machine, only the data shows that it is a clone.
+func TestEarlierCopyOfTheSurvivorNeedsConfirmation(t *testing.T) {
+	for name, build := range map[platform.Name]func(*machine) step.Step{platform.Systemd: (*machine).force, platform.Kubeadm: (*machine).restoreOwn} {
+		onMachine(t, name, func(m *machine) {
+			m.is(1)
+			m.write(m.etcdDir+"/member/wal/"+firstLog, logOf(1, seenIndex-1))
+
+			m.confirm(m.refuses(build(m), "ends at raft entry 49, and the plan has seen entry 50"))
+			m.do(build(m))
+		})
+	}
+}
+
+func TestStepsUseTheDirectoryThatEtcdWillUse(t *testing.T) {
+	const planned = "m1.etcd"
+	wrapped := func(m *host.Member) { m.Settings.Presumed = true }
+
+	for name, c := range map[string]struct {
+		planned  string
+		given    bool
+		platform platform.Name
+		setUp    func(*machine)
+		want     string // the directory that the step works on, after a confirmation if it refuses
+		refusal  string
+		unit     string // the one that it stops
+		onlyOwn  bool   // The case needs a step that is for one member.
+	}{
+		"its settings":       {setUp: func(m *machine) { m.define("etcd", "real", 2); m.writeData("real", 2) }, want: "real"},
+		"a space":            {setUp: func(m *machine) { m.define("etcd", "it's real", 0); m.writeData("it's real", 2) }, want: "it's real"},
+		"a rebuilt machine":  {setUp: func(m *machine) { m.define("etcd", "real", 0) }, want: "real", onlyOwn: true},
+		"an earlier restore": {setUp: func(m *machine) { m.define("etcd", "real", 2); m.writeData("real", 9) }, want: "real"},
+		"copies": {want: "real", setUp: func(m *machine) {
+			m.define("etcd", "real", 2)
+			for _, dir := range []string{"real", planned, "m2.etcd", "real.old.abcd"} {
+				m.writeData(dir, 2)
+			}
+		}},
+		"another unit": {want: "real", unit: "etcd-shop", setUp: func(m *machine) {
+			m.define("etcd", "m2.etcd", 0)
+			m.writeData("m2.etcd", 9)
+			m.define("etcd-shop", "real", 2)
+			m.writeData("real", 2)
+		}},
+		"a leftover unit": {want: "real", setUp: func(m *machine) {
+			m.define("etcd-old", "old", 2).Wanted = false
+			m.writeData("old", 2)
+			m.define("etcd", "real", 2)
+			m.writeData("real", 2)
+		}},
+		"another cluster's unit": {
+			setUp: func(m *machine) { m.define("etcd", "m2.etcd", 9); m.writeData("m2.etcd", 9) }, want: "m2.etcd", refusal: "may be another cluster's",
+		},
+		"the host's etcd beside a container": {
+			platform: platform.Compose, planned: "volume", setUp: func(m *machine) { m.define("etcd", "real", 2); m.writeData("volume", 2) }, want: "volume",
+		},
+
+		"a wrapper":              {setUp: func(m *machine) { wrapped(m.define("etcd", "real", 0)); m.writeData("real", 2) }, want: "real"},
+		"a wrapper, and no data": {planned: "etcd", setUp: func(m *machine) { wrapped(m.define("etcd", "inner", 0)) }, want: "etcd", onlyOwn: true},
+		"a wrapper, and a copy": {setUp: func(m *machine) {
+			wrapped(m.define("etcd", "copy", 0))
+			m.writeData("copy", 2)
+			m.writeData(planned, 2)
+		}, want: planned},
+		"only a process":           {setUp: func(m *machine) { m.etcdDir = m.path("real"); m.is(2); m.start() }, want: "real", onlyOwn: true},
+		"its name":                 {setUp: func(m *machine) { m.writeData("m2.etcd", 2) }, want: "m2.etcd"},
+		"its name, and no data":    {setUp: func(*machine) {}, want: "m2.etcd", onlyOwn: true},
+		"a namesake":               {setUp: func(m *machine) { m.writeData("m2.etcd", 9) }, want: "m2.etcd", refusal: "may be another cluster's", onlyOwn: true},
+		"the name that all share":  {planned: "default.etcd", setUp: func(*machine) {}, want: "default.etcd", onlyOwn: true},
+		"given":                    {given: true, setUp: func(m *machine) { m.writeData("m2.etcd", 2); m.writeData(planned, 2) }, want: planned},
+		"given, and its settings":  {given: true, setUp: func(m *machine) { m.define("etcd", planned, 2); m.writeData(planned, 2) }, want: planned},
+		"given, against a wrapper": {given: true, setUp: func(m *machine) { wrapped(m.define("etcd", "real", 0)); m.writeData(planned, 2) }, want: planned},
+		"given, by a link": {given: true, want: planned, setUp: func(m *machine) {
+			m.writeData(planned, 2)
+			must(m.t, os.Symlink(planned, m.path("link")))
+			m.define("etcd", "link", 2)
+		}},
+		"given, against its settings": {
+			given: true, setUp: func(m *machine) { m.define("etcd", "real", 2); m.writeData("real", 2); m.writeData(planned, 2) },
+			want: planned, refusal: "That is known from --data-dir (etcd.service:7)",
+		},
+	} {
+		for _, isRestore := range []bool{true, false} {
+			if c.onlyOwn && !isRestore {
+				continue
+			}
+
+			t.Run(fmt.Sprint(name, " ", isRestore), func(t *testing.T) {
+				onMachine(t, cmp.Or(c.platform, platform.Systemd), func(m *machine) {
+					m.addresses, m.site.DataDir = []int{2}, m.path(cmp.Or(c.planned, planned))
+					if c.given {
+						m.site = platform.Site{Name: m.site.Name, DataDir: m.site.DataDir, PlanID: "1"}
+					}
+					c.setUp(m)
+
+					steps, wantOwner := []step.Step{m.empty()}, step.ID(0)
+					if isRestore {
+						plan := m.restore(func(r *snapshot.Restore) { r.Members[2].Name = "default" })
+						steps, wantOwner = []step.Step{plan.prepare[2], plan.swap}, restoredID
+					}
+					if c.refusal != "" {
+						m.confirm(m.refuses(steps[0], c.refusal))
+					}
+
+					owners := func() map[string]step.ID {
+						all := map[string]step.ID{}
+						for _, dir := range []string{"real", "it's real", "old", "copy", "inner", "volume", "etcd", planned, "m2.etcd", "default.etcd"} {
+							all[dir] = ownerOfData(m.path(dir))
+						}
+						return all
+					}
+					want := owners()
+					want[c.want] = wantOwner
+
+					last := m.do(steps...)
+					if got := owners(); fmt.Sprint(got) != fmt.Sprint(want) {
+						m.t.Errorf("the directories hold %v, want %v\n%v", got, want, last)
+					}
+					if stop := "systemctl stop " + cmp.Or(c.unit, "etcd"); c.platform == "" && !slices.Contains(m.ran, stop) {
+						m.t.Errorf("want %q among %q", stop, m.ran)
+					}
+				})
+			})
+		}
+	}
+}
+
+// A backup is tried out beside the cluster that it came from, whose member has the same name.
+func TestRestoreAtAnotherAddressSparesTheOriginal(t *testing.T) {
+	onMachine(t, "", func(m *machine) {
+		m.define("etcd", m.etcdDir, 1)
+		m.is(1)
+		m.start()
+
+		m.site.DataDir = m.path("trial")
+		plan := m.restore(func(r *snapshot.Restore) {
+			r.Members = r.Members[:1]
+			r.Members[0].PeerURLs = []string{"http://192.0.2.1:22380"}
+		})
+		if m.do(plan.prepare[1], plan.swap); ownerOfData(m.path("trial")) != restoredID || ownerOfData(m.etcdDir) != 1 {
+			m.t.Error(m.state())
+		}
+	})
+}
+
+func TestStartNeedsTheRestoredDataWhereEtcdLooks(t *testing.T) {
+	move := func(m *machine) { must(m.t, os.Rename(m.etcdDir, m.path("new"))) }
+	point := func(m *machine) { m.defined = nil; m.define("etcd", "new", 2) }
+
+	for name, c := range map[string]struct {
+		changes []func(*machine)
+		refusal string
+	}{
+		"moved, with its setting": {changes: []func(*machine){move, point}},
+		"only moved":              {changes: []func(*machine){move}, refusal: "would start without any"},
+		"only the setting":        {changes: []func(*machine){point}, refusal: "DATA_DIR_IS_RIGHT="},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onMachine(t, platform.Systemd, func(m *machine) {
+				m.define("etcd", m.etcdDir, 2)
+				plan := m.restore()
+				m.refuses(plan.swap, "no restored data is waiting")
+				m.do(plan.prepare[2])
+				m.refuses(plan.start, "were not done")
+				m.do(plan.swap)
+
+				for _, change := range c.changes {
+					change(m)
+				}
+				if c.refusal != "" {
+					m.refuses(plan.start, c.refusal)
+					return
+				}
+				m.etcdDir = m.path("new")
+				m.do(plan.start)
+			})
+		})
+	}
+}
+
+func TestStepsStopNoMemberOfAWorkingMajority(t *testing.T) {
+	const goesOn, asks, refuses = "", "QUORUM_IS_LOST=1", "the cluster has a quorum"
+	type standings = map[int]look.Standing
+	idle := func(id int) look.Standing { return look.Standing{ID: cluster.ID(id)} }
+	led := func(id int) look.Standing { return look.Standing{ID: cluster.ID(id), HasLeader: true} }
+
+	withPeer := func(m *machine) step.Step { s := m.empty(); s.Quorum.Peers = []string{clientURL(9)}; return s }
+	remote := func(m *machine) step.Step {
+		s := m.part(1)
+		s.Quorum.Idle, s.Needs, s.Commands, s.Attempts = 2, nil, []string{"replace all"}, nil
+		for i := range s.Quorum.Members {
+			s.Quorum.Members[i].Counts, s.Quorum.Members[i].Node = true, fmt.Sprint("node", i+1)
+		}
+		return s
+	}
+	ownReset := func(m *machine) step.Step { s := m.part(2); s.Quorum.Survivor = 1; return s }
+
+	for name, c := range map[string]struct {
+		on      platform.Name
+		step    func(*machine) step.Step
+		member  int
+		running bool
+		said    standings
+		answers map[string]string
+		want    string
+	}{
+		"it has no leader":            {step: (*machine).empty, member: 2, running: true, said: standings{2: idle(2)}, want: goesOn},
+		"it has a leader":             {step: (*machine).empty, member: 2, running: true, said: standings{2: led(2)}, want: refuses},
+		"another has a leader":        {step: (*machine).empty, member: 2, running: true, said: standings{2: idle(2), 3: led(3)}, want: refuses},
+		"it does not answer":          {step: (*machine).empty, member: 2, running: true, said: standings{3: idle(3)}, want: asks},
+		"another answers for it":      {step: (*machine).empty, member: 2, running: true, said: standings{2: idle(9)}, want: asks},
+		"a learner recalls a leader":  {step: (*machine).empty, member: 2, running: true, said: standings{2: {ID: 2, HasLeader: true, IsLearner: true}}, want: goesOn},
+		"a peer in the settings":      {step: withPeer, member: 2, running: true, said: standings{2: idle(2), 9: led(9)}, want: asks},
+		"it is stopped":               {step: (*machine).empty, member: 2, said: standings{1: led(1)}, want: goesOn},
+		"its unit runs on other data": {step: (*machine).empty, member: 2, answers: map[string]string{"systemctl show -p ActiveState etcd": "ActiveState=active"}, want: asks},
+		"the survivor is stopped":     {step: (*machine).force, member: 1, want: goesOn},
+		"a second cluster":            {step: (*machine).force, member: 1, said: standings{2: led(2)}, want: refuses},
+		"a second cluster of k3s":     {on: platform.K3s, step: ownReset, member: 1, said: standings{2: led(2)}, want: refuses},
+		"k3s rejoins the survivor":    {on: platform.K3s, step: part(3), member: 2, said: standings{1: led(1)}, want: goesOn},
+
+		"a majority has no leader":  {on: platform.KOps, step: remote, said: standings{1: idle(1), 2: idle(2)}, want: goesOn},
+		"one of three has none":     {on: platform.KOps, step: remote, said: standings{1: idle(1)}, want: asks},
+		"one of three has a leader": {on: platform.KOps, step: remote, said: standings{1: idle(1), 2: led(2)}, want: refuses},
+		"the other is stopped here": {on: platform.RKE1, step: remote, member: 2, said: standings{1: idle(1)}, want: goesOn},
+		"only one is stopped here":  {on: platform.RKE1, step: remote, member: 2, want: asks},
+		"Talos has stopped one":     {on: platform.Talos, step: remote, said: standings{1: idle(1)}, answers: map[string]string{"talosctl -n node3 service etcd": "STATE    Failed\n"}, want: goesOn},
+		"Talos sees no leader":      {on: platform.Talos, step: remote, said: standings{3: idle(3)}, answers: map[string]string{"talosctl -n node1 etcd status": "node1  0000000000000001  etcdserver: no leader"}, want: goesOn},
+		"Talos prepared it once":    {on: platform.Talos, step: remote, said: standings{1: idle(1)}, answers: map[string]string{"talosctl -n node3 service etcd": "STATE  Running\nEVENTS [Preparing]"}, want: asks},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onMachine(t, cmp.Or(c.on, platform.Systemd), func(m *machine) {
+				if m.is(c.member); c.running {
+					m.start()
+				}
+				m.answers = c.answers
+				for n, standing := range c.said {
+					m.standings[n] = standing
+				}
+
+				if c.want != goesOn {
+					m.refuses(c.step(m), c.want)
+					m.options.Values[quorumIsLost] = "1"
+				}
+				if c.want == refuses {
+					m.refuses(c.step(m), refuses)
+				} else {
+					m.do(c.step(m))
+				}
+			})
+		})
+	}
+}
+
+func TestStepsCheckBeforeTheyStopEtcd(t *testing.T) {
+	stopped := func(m *machine) { m.stop() }
+	for name, c := range map[string]struct {
+		on      platform.Name
+		step    func(*machine) step.Step
+		spoil   func(*machine)
+		refusal string
+	}{
+		"no backup":       {step: prepareM1, spoil: func(m *machine) { must(m.t, os.Remove(m.path("b.db"))) }, refusal: "Copy it from the machine"},
+		"another backup":  {step: prepareM1, spoil: func(m *machine) { m.write("b.db", "newer"); m.write("b.db.kept.~1~", "") }, refusal: "b.db.kept.~2~"},
+		"no room":         {step: func(m *machine) step.Step { s := prepareM1(m); s.Backup.Size = 1 << 50; return s }, spoil: stopped, refusal: "bytes are needed"},
+		"no etcdutl":      {step: (*machine).restoreOwn, spoil: func(m *machine) { m.broken = "etcdutl" }, refusal: "etcdutl is not in PATH"},
+		"an old etcdutl":  {step: prepareM1, spoil: func(m *machine) { m.answers["etcdutl help snapshot restore"] = "usage" }, refusal: "too old"},
+		"no systemctl":    {step: (*machine).force, spoil: func(m *machine) { m.broken = "systemctl" }, refusal: "systemctl was not found"},
+		"no service":      {on: platform.Compose, step: (*machine).force, spoil: func(m *machine) { clear(m.options.Values) }, refusal: "SERVICE=..."},
+		"stopped by hand": {on: platform.Pod, step: prepareM1, spoil: func(*machine) {}, refusal: "Do this by hand, and repeat the step: Stop its pod"},
+		"other files":     {step: (*machine).repair, spoil: func(m *machine) { m.write(m.etcdDir+"/member/wal/"+firstLog, logOf(1, 51)) }, refusal: "not the files"},
+		"a separate log": {step: (*machine).force, refusal: "move its --wal-dir", spoil: func(m *machine) {
+			m.define("etcd", m.etcdDir, 1).Site.WALDir = m.path("wal")
+			m.write("wal/"+firstLog, "")
+		}},
+		"the flag in the unit": {step: (*machine).force, refusal: "remove --force-new-cluster", spoil: func(m *machine) {
+			m.define("etcd", m.etcdDir, 1).Settings = host.NewSettings([]host.Word{{Text: "--force-new-cluster=false"}}, nil)
+		}},
+		"a file that cannot be edited": {step: (*machine).force, refusal: "Set force-new-cluster: true there", spoil: func(m *machine) {
+			m.define("etcd", m.etcdDir, 1).Settings = host.NewSettings([]host.Word{{Text: "--config-file=etcd.json"}}, nil)
+		}},
+		"a manifest without a command": {on: platform.Kubeadm, step: (*machine).force, refusal: "cannot add a flag", spoil: func(m *machine) {
+			m.write(m.site.Manifest, "args:\n# - --force-new-cluster\n- --name=a\n")
+		}},
+		"another step at once": {step: (*machine).force, refusal: "another step is working", spoil: func(m *machine) {
+			dir, err := os.Open(m.etcdDir)
+			must(m.t, err)
+			m.t.Cleanup(func() { must(m.t, dir.Close()) })
+			tryLock(dir)
+		}},
+		"another backup for k3s": {on: platform.K3s, spoil: stopped, refusal: "Only the server that resets", step: func(m *machine) step.Step {
+			return *platform.OwnRestore(m.site, platform.Guards{Backup: step.Backup{File: m.path("b.db"), SHA256: "other"}}).Parts[0].Step
+		}},
+		"no room for k3s": {on: platform.K3s, spoil: stopped, refusal: "bytes are needed", step: func(m *machine) step.Step {
+			return *platform.OwnRestore(m.site, platform.Guards{Backup: step.Backup{File: m.path("b.db"), Size: 1 << 50}}).Parts[1].Step
+		}},
+		"a working k3s": {on: platform.K3s, refusal: "this is a working server", step: func(m *machine) step.Step { return m.site.Step(step.ReplaceServer) },
+			spoil: func(m *machine) {
+				m.define("k3s", m.etcdDir, 1).Connection.Endpoint = clientURL(1)
+				m.standings[1] = look.Standing{ID: 1, HasLeader: true}
+			}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onMachine(t, cmp.Or(c.on, platform.Systemd), func(m *machine) {
+				m.is(1)
+				m.boot()
+				m.standings[1] = look.Standing{ID: 1}
+
+				c.spoil(m)
+				if r := m.refuses(c.step(m), c.refusal); !r.says("has changed nothing") {
+					m.t.Error(r)
+				}
+			})
+		})
+	}
+}
+
+func TestMachineThatGotTwoMembersStepsTakesEitherAgain(t *testing.T) {
+	onMachine(t, platform.Systemd, func(m *machine) {
+		plan := m.restore()
+		m.do(plan.prepare[1])
+		if r := m.try(plan.prepare[2]); r.ok || !r.says("the steps of two members") {
+			m.t.Fatal(r)
+		}
+
+		m.refuses(plan.swap, "no restored data is waiting")
+		m.do(plan.prepare[2], plan.swap)
+		if last := m.ran[len(m.ran)-2]; !strings.Contains(last, "--name m2") {
+			m.t.Error(m.ran)
+		}
+	})
+}
+
+func TestDiscardLeavesDataThatTheReportHasNotSeen(t *testing.T) {
+	for name, c := range map[string]struct {
+		seen    []step.ID
+		data    int
+		running bool
+		refusal string
+	}{
+		"its data":             {seen: []step.ID{2}, data: 2},
+		"no data":              {seen: []step.ID{2}},
+		"unreadable data":      {data: 9},
+		"it has joined since":  {seen: []step.ID{2}, data: joinedID, refusal: "not the data of member 2"},
+		"another member":       {data: 3, refusal: "the data of another member"},
+		"it has started since": {seen: []step.ID{2}, data: 2, running: true, refusal: "etcd is running here"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onMachine(t, platform.Systemd, func(m *machine) {
+				m.site.PlanID = ""
+				s := m.site.Step(step.Discard)
+				s.Member.IDs, s.WasStopped, s.Commands = c.seen, true, []string{"etcd-monitor ctl member replace m2 m2"}
+				s.Machines.Others = []step.Member{{IDs: []step.ID{3}}}
+				if m.is(c.data); c.running {
+					m.start()
+				}
+
+				if c.refusal != "" {
+					m.refuses(s, c.refusal)
+					return
+				}
+
+				m.broken = "ctl" // The others have no quorum.
+				if r := m.try(s); r.ok || ownerOfData(m.etcdDir) != step.ID(c.data) {
+					m.t.Fatal(r)
+				}
+				m.broken = ""
+				if m.do(s); exists(m.etcdDir+"/member") || m.ran[len(m.ran)-1] != "ctl member replace m2 m2" {
+					m.t.Error(m.ran, m.state())
+				}
+			})
+		})
+	}
+}
