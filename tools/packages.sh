@@ -29,7 +29,7 @@ has containerd || install "the chart will not be tested on a real node" containe
 has strace || install "no system call can be slowed down" strace
 has fio || install "make soak will not compare benchmark disk with it" fio
 has iostat || install "make drills will skip the steps with iostat and pidstat" sysstat
-has shellcheck || install "printed steps will not be checked with it" shellcheck
+has shellcheck || install "the steps' scripts will not be checked with it" shellcheck
 has zsh || install "printed steps will not be pasted into it" zsh
 has dash || install "printed steps will not be pasted into it" dash
 has iptables || install ".ci/as-newcomer will fail" iptables
