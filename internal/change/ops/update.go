@@ -53,10 +53,12 @@ func (u UpdatePeerURLs) Plan(f Facts) Plan {
 // checkPeerURLUpdate returns an error if the update would break a learner, or if the quorum would be lost should a
 // voter be unreachable at its new peer URLs. With two voting members this risk is unavoidable, so the change is allowed.
 func (f *Facts) checkPeerURLUpdate(m *cluster.Member, urls []string) error {
-	if m.Learner && !f.hasPeerURLs(m.ID, urls) {
+	switch {
+	case f.hasPeerURLs(m.ID, urls): // Nothing changes, as when a step of a recovery is repeated.
+		return nil
+	case m.Learner:
 		return f.checkLearnerUpdate(m, urls)
-	}
-	if m.Learner || f.voterCount() < 3 || len(f.healthyVoters(m.ID)) >= f.quorumSize() {
+	case f.voterCount() < 3 || len(f.healthyVoters(m.ID)) >= f.quorumSize():
 		return nil
 	}
 	return fmt.Errorf("the quorum would be lost if %s were unreachable at its new address (%s)", m.Label, f.describeBlockingVoters())

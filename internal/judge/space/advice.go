@@ -51,7 +51,7 @@ func ShrinkLearner(d Database, site platform.Site) display.Step {
 		return display.Do(text + "Replace it: " + docs.URL + "platforms.md#" + string(site.Name) + "-replace-a-member")
 	}
 
-	where := "This stops it, and defragments its data with etcdutl. Run it on the learner's host"
+	where := "This stops it, and runs etcdutl defrag. Run it on the learner's host"
 	if platform.InVolume(site) {
 		site.DataDir = step.UnknownDataDir
 		where += ", with its data directory in place of " + step.UnknownDataDir

@@ -104,7 +104,7 @@ var obstacleDrills = []Drill{{
 		m1.Run("systemctl stop etcd", "mkdir -m 700 /var/lib/etcd/inner", "mv /var/lib/etcd/member /var/lib/etcd/inner")
 		m1.Configure("--data-dir=" + m1.DataDir() + "/inner")
 		m1.Run("systemctl start etcd", "etcdctl del --prefix "+TestKeyPrefix)
-		steps := Steps(m1.Run("etcd-monitor ctl snapshot restore b.db --data-dir=/var/lib/etcd/inner"))
+		steps := Steps(m1.Run("etcd-monitor ctl --platform=systemd snapshot restore b.db --data-dir=/var/lib/etcd/inner"))
 
 		// The spare file alone is too little if the restored database has to grow.
 		m1.Run("fallocate -l $(($(df -B1 --output=avail /var/lib/etcd | tail -n 1) - 8000000)) /var/lib/etcd/filler")

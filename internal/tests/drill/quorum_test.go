@@ -225,7 +225,7 @@ var quorumDrills = []Drill{{
 			m1 := s.Machine(1)
 			m1.Run("etcdctl snapshot save "+file, "etcdctl del --prefix "+TestKeyPrefix)
 
-			carryOut(s, m1.Run("etcd-monitor ctl snapshot restore --data-dir=/var/lib/etcd/ "+file))
+			carryOut(s, m1.Run("etcd-monitor ctl --platform=systemd snapshot restore --data-dir=/var/lib/etcd/ "+file))
 			s.AwaitRecovery(1)
 		}
 	},

@@ -146,7 +146,7 @@ var noSpaceAsPrinted = []Drill{{
 		refusal = m1.RunExpectingFailure(quoted(s, refusal, "repair nospace")[0])
 		lacks(s, refusal, "current keys", "del --prefix")
 
-		learner.Run(quoted(s, refusal, "etcdutl defrag")...)
+		learner.Run(quoted(s, refusal, `"do":"defragment"`)...)
 		m1.Run(quoted(s, refusal, "repair nospace")...)
 		relieved(s, 1)
 	},
@@ -222,7 +222,7 @@ var noSpaceAsPrinted = []Drill{{
 
 		refusal := m1.RunExpectingFailure(diagnosedRepair(m1))
 		refusal = m1.RunExpectingFailure(quoted(s, refusal, "repair nospace")[0])
-		learner.Run(quoted(s, refusal, "etcdutl defrag|repair nospace")...)
+		learner.Run(quoted(s, refusal, `"do":"defragment"|repair nospace`)...)
 		relieved(s, 1)
 	},
 }, {
