@@ -30,7 +30,8 @@ func TestWritesToDiscoveredMemberRequireLocalFlag(t *testing.T) {
 	m.expect("etcd-monitor benchmark write --local --ops=10", 0)
 	m.expect("etcd-monitor ctl --local --endpoints=localhost:1 get a", 2, "cannot be combined")
 	m.expect("etcd-monitor serve --local --endpoints=localhost:1", 2, "cannot be combined")
-	m.expect("cd /run/private; etcd-monitor ctl --local snapshot save b.db && etcd-monitor ctl --local snapshot restore b.db", 0, "mv "+manifest+" /root", "!systemctl")
+	m.expect("cd /run/private; etcd-monitor ctl --local snapshot save b.db && etcd-monitor ctl --local snapshot restore b.db", 0,
+		`"manifest":"`+manifest+`"`, `!"unit"`, "!systemctl")
 
 	m.Run("etcd-monitor render config --local --storage.path=/run/history.db >/run/monitor.yml; etcd-monitor check config /run/monitor.yml")
 	for how, logs := range map[string]string{"": "add --local", "--local": "quorum=true", "--config.file=/run/monitor.yml": "quorum=true"} {

@@ -117,7 +117,7 @@ func TestPrintedCommandsConnectInOneShell(t *testing.T) {
 	}
 }
 
-// The guards of a recovery plan use other clients than its other commands, and must see the quorum too.
+// The guards of a recovery plan connect in another way than its other commands, and must see the quorum too.
 func TestPrintedGuardsConnect(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
@@ -131,10 +131,9 @@ func TestPrintedGuardsConnect(t *testing.T) {
 			m.Run("systemctl start etcd")
 			m.awaitReads(p)
 
-			// Each client must do on its own, because a machine may have only one of them.
-			for _, missing := range []string{"/usr/bin/curl", "/usr/local/sbin/etcd-monitor"} {
-				m.expect("unshare --mount sh -c 'mount --bind /bin/false "+missing+" && sh /run/plan'", 1, "The cluster has a quorum")
-			}
+			// A machine may have no other client than the step itself.
+			m.Run("rm /usr/local/sbin/etcdctl")
+			m.expect("unshare --mount sh -c 'mount --bind /bin/false /usr/bin/curl && sh /run/plan'", 1, "the cluster has a quorum")
 		})
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
@@ -132,8 +133,10 @@ func TestCopiesStayOutsideDataDirWithTrailingSlash(t *testing.T) {
 	m.write()
 	m.comesUp()
 	m.Run("etcd-monitor ctl --local snapshot save /run/b.db")
+	m.installEtcdutl()
 
-	m.expect("etcd-monitor ctl --local snapshot restore /run/b.db", 0, dataDir+".old", "!"+dataDir+"/.old", "!"+dataDir+"//")
+	plan := m.expect("etcd-monitor ctl --local snapshot restore /run/b.db", 0, "!"+dataDir+"//")
+	m.expect(m.stepIn(plan, step.Prepare)+"\n"+m.stepIn(plan, step.Swap)+" --dry-run", 0, dataDir+".old", "!"+dataDir+"/.old", "!"+dataDir+"//")
 }
 
 func TestUnitOfProxyIsNoMember(t *testing.T) {

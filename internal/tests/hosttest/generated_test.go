@@ -38,7 +38,7 @@ func spoilOneThing(t *testing.T, versions []string, chosen func(spoil, combinati
 	monitor := buildtest.Program(t, buildtest.Exporter)
 	binaries := map[string]string{}
 	for _, version := range versions {
-		binaries[version] = binaryOf(t, version)
+		binaries[version] = Etcd(t, version)
 	}
 
 	var n tally

@@ -37,7 +37,7 @@ func harmlessWays(t *testing.T, rounds int) {
 	for n := range machines {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
 			t.Parallel()
-			m := installOn(t, withSystemd(t, monitor, etcd), variables, "3.6")
+			m := installOn(t, WithSystemd(t, monitor, etcd), variables, "3.6")
 			m.Run("cp -a " + pki + " /run/private/installed")
 			for i := n; i < len(ways); i += machines {
 				m.tryWay(ways[i], rand.New(rand.NewPCG(seed, uint64(i))))

@@ -24,6 +24,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
@@ -100,6 +101,14 @@ func New(t testing.TB, monitor, etcd string) *Machine {
 	first, err := os.ReadFile(fmt.Sprintf("/proc/%d/task/%[1]d/children", cmd.Process.Pid))
 	etcdtest.OK(t, err)
 	return &Machine{t: t, pid: strings.TrimSpace(string(first))}
+}
+
+// Etcd returns the etcd of a minor version. The newest is the one that this module requires.
+func Etcd(t testing.TB, minor string) string {
+	if minor == "3.7" {
+		return buildtest.Program(t, "go.etcd.io/etcd/server/v3")
+	}
+	return etcdtest.Binary(t, minor)
 }
 
 // relaxedThresholds holds environment variables that raise the latency thresholds. Without them, CPU load from other

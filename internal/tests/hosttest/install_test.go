@@ -67,14 +67,6 @@ func usualSettings(t *testing.T) (all []setting) {
 		setting{"initial-cluster-state", "new"}, setting{"log-level", "info"})
 }
 
-// binaryOf returns the etcd of a minor version. The newest is the one that this module requires.
-func binaryOf(t *testing.T, minor string) string {
-	if minor == "3.7" {
-		return buildtest.Program(t, "go.etcd.io/etcd/server/v3")
-	}
-	return etcdtest.Binary(t, minor)
-}
-
 // usual returns a machine with a member that is installed, and not started.
 func usual(t *testing.T, l layout) *member {
 	return install(t, l, "3.6", buildtest.Program(t, buildtest.Exporter), etcdtest.Binary(t, "3.6"))

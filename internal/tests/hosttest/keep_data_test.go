@@ -2,7 +2,6 @@ package hosttest
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -32,9 +31,9 @@ func TestRepairStepsAvoidNeedlessMemberReplace(t *testing.T) {
 		t.Fatalf("with a damaged database: %s", steps)
 	}
 
-	// The block is cut out of the text, as an operator would do it. The test itself starts etcd.
+	// The step is cut out of the text, as an operator would do it. The test itself starts etcd.
 	m.Run("ln -s /bin/true /usr/local/sbin/systemctl")
-	m.Write("/run/repair", regexp.MustCompile(`(?ms)^sh -eu .*?^STEP\n`).FindString(m.Run(diagnose+" || true")))
+	m.Write("/run/repair", printedStep.FindString(m.Run(diagnose+" || true")))
 	m.expect("unshare --mount sh -c 'mkdir /run/data; mount --bind "+dataDir+" /run/data; mount -t tmpfs -o size=1m none /var/lib; "+
 		"mkdir "+dataDir+"; mount --bind /run/data "+dataDir+"; sh /run/repair'", 1, "bytes are needed")
 	m.Run("sh /run/repair")

@@ -1,12 +1,29 @@
 package hosttest
 
 import (
+	"regexp"
+	"strings"
 	"testing"
 	"time"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
+
+// printedStep matches the call of a step in a plan or a report.
+var printedStep = regexp.MustCompile(`(?m)^ *etcd-monitor ctl step .*\n`)
+
+// stepIn returns the first call in a plan that has the given action.
+func (m *member) stepIn(plan string, action step.Action) string {
+	m.t.Helper()
+	for _, call := range printedStep.FindAllString(plan, -1) {
+		if strings.Contains(call, `"do":"`+string(action)+`"`) {
+			return strings.TrimSpace(call)
+		}
+	}
+	m.t.Fatalf("no step does %q:\n%s", action, plan)
+	return ""
+}
 
 // systemctl stands in for systemd, for a member with a file of variables or a configuration file.
 const systemctl = `#!/bin/bash
@@ -48,28 +65,30 @@ func TestPastedRestorePlanRunsOnlyWhenSafe(t *testing.T) {
 	m.Run("etcd-monitor ctl --local snapshot save /run/b.db; mv " + unitFile + " /run/store.service")
 
 	m.installEtcdutl()
-	const plan, paste = "etcd-monitor ctl snapshot restore /run/b.db | tee /run/plan", "bash --norc -i </run/plan"
+	const restore = "etcd-monitor ctl snapshot restore /run/b.db"
+	const plan, paste = restore + " | tee /run/plan", "bash --norc -i </run/plan"
 	untouched := func() {
 		t.Helper()
 		m.expect(m.client(time.Minute)+"put a b; ls /var/lib "+dataDir+"/*", 0, "!restor", "!etcd.old")
 	}
 
-	m.expect(plan, 0, "# Stop etcd", "after you have stopped etcd")
-	m.expect("setsid -w "+paste, 1)
+	m.expect(plan, 0, "# Stop etcd")
+	m.expect(restore+" --out=/run/scripts", 0, "after you have stopped etcd")
+	m.expect("setsid -w "+paste, 1, "in use")
 	untouched()
 
 	m.Run("mv /run/store.service /etc/systemd/system")
-	m.expect(plan, 0, "systemctl stop store", "ETCD_ADVERTISE_CLIENT_URLS", "!--advertise-client-urls")
+	m.expect(plan, 0, `"unit":"store`, "ETCD_ADVERTISE_CLIENT_URLS", "!--advertise-client-urls")
 	m.expect("mv /run/b.db /run/gone.db; setsid -w "+paste, 1)
 	untouched()
 
 	// Only the last step fails, because the stand-in has left etcd to start without data.
-	m.expect("mv /run/gone.db /run/b.db; setsid -w "+paste, 1, "OTHER DATA IS SERVED: a member of cluster")
+	m.expect("mv /run/gone.db /run/b.db; setsid -w "+paste, 1, "systemctl stop store", "OTHER DATA IS SERVED: a member of cluster")
 	m.Run("ls " + dataDir + "/member/restored " + dataDir + ".old.*/member/snap/db")
-	m.expect("sh /run/plan", 1, "already changed this machine")
+	m.expect("sh /run/plan", 1, "already done", "!Done:", "OTHER DATA IS SERVED")
 }
 
-func TestRestorePlanStopsIfEtcdUsesAnotherDirectory(t *testing.T) {
+func TestRestorePlanNoticesThatEtcdUsesAnotherDirectory(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	const actual = dataDir + "/default.etcd"
@@ -81,25 +100,35 @@ func TestRestorePlanStopsIfEtcdUsesAnotherDirectory(t *testing.T) {
 	m.Run("etcd-monitor ctl --local snapshot save /run/b.db")
 
 	const plan = "etcd-monitor ctl --platform=systemd snapshot restore /run/b.db"
-	m.expect(plan, 1, "repeat the command with --data-dir="+actual)
-	m.expect(plan+" --data-dir=/var/lib/new", 0, "in place in /var/lib/new", "Warning: etcd on this host keeps its data in "+actual, "!find_other_dir")
+	m.expect(plan, 0, "or else in "+actual)
+	m.expect(plan+" --data-dir=/var/lib/new", 0, "with the data in /var/lib/new", "Warning: etcd on this host keeps its data in "+actual)
 
-	// Without the unit and the process, the plan is printed as it would be on another machine.
-	m.Run("mv " + unitFile + " /run/unit; unshare --pid --fork --mount-proc " + plan + " --out=/run/plan")
-	const first, refusal = "sh /run/plan/1-node-a.sh", "keeps its data in " + actual + ", but"
+	// Without the unit and the process, a plan is printed as it would be on another machine.
+	const elsewhere = "unshare --pid --fork --mount-proc " + plan
+	m.Run("mv " + unitFile + " /run/unit; " + elsewhere + " --out=/run/open; " + elsewhere + " --out=/run/given --data-dir=" + dataDir)
 	m.installEtcdutl()
 
-	m.expect(first, 1, refusal) // Only the process shows it.
+	const open, given = "sh /run/open/1-node-a.sh", "sh /run/given/1-node-a.sh"
+	notices := func(prefix string) {
+		t.Helper()
+		m.expect(prefix+open+" --dry-run", 0, "into "+actual+"/")
+		m.expect(prefix+given, 1, "keeps its data in "+actual+", but", "DATA_DIR_IS_RIGHT=", "changed nothing")
+	}
+
+	notices("") // Only the process shows it.
 
 	// Another cluster has the planned directory.
 	const db = dataDir + "/member/snap/db"
-	m.expect("install -D /dev/null "+db+"; flock "+db+" "+first, 1, refusal)
+	notices("install -D /dev/null " + db + "; flock " + db + " ")
 	m.Run("rm -r " + dataDir + "/member")
 
 	m.stop()
-	m.expect("mv /run/unit "+unitFile+"; "+first, 1, refusal) // Only the unit shows it.
+	m.Run("mv /run/unit " + unitFile)
+	notices("") // Only the unit shows it.
 
-	m.expect("mv "+dataDir+" /var/lib/gone; "+first+"; stat -c owner=%U "+dataDir, 0, "owner=etcd")
+	m.Run("mv " + dataDir + " /var/lib/gone")
+	notices("")
+	m.expect(open+"; stat -c owner=%U "+actual+"; setpriv --reuid=etcd --regid=etcd --clear-groups ls "+actual, 0, "owner=etcd")
 }
 
 func TestRestorePlanStopsAtSeparateWALDir(t *testing.T) {
@@ -115,21 +144,27 @@ func TestRestorePlanStopsAtSeparateWALDir(t *testing.T) {
 	m.expect("etcd-monitor ctl --local snapshot save /run/b.db; etcd-monitor ctl snapshot restore /run/b.db | sh", 1, "move its --wal-dir")
 }
 
-func TestShellGuardDetectsDataDirInUse(t *testing.T) {
+func TestStepDetectsDataDirInUse(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
-	guard := func(dir string) string { return platform.Script(platform.Call("require_unused", dir))[0] + "\n" }
+
+	// Without a platform, the step leaves it to the operator to stop etcd.
+	empty := func(dir string) string {
+		return step.Step{Do: step.Empty, Site: step.Site{DataDir: dir, DataDirIsGiven: true}}.Call() + ` "$@"` + "\n"
+	}
 	m := usual(t, variables)
-	m.Write("/run/unused", guard(dataDir))
-	m.Write("/run/by-link", guard("/run/it's a link"))
-	m.Run(`ln -s ` + dataDir + ` "/run/it's a link"; sh /run/unused`)
+	m.Write("/run/empty", empty(dataDir))
+	m.Write("/run/by-link", empty("/run/it's a link"))
+	m.Run(`ln -s ` + dataDir + ` "/run/it's a link"; sh /run/empty`)
 
 	m.comesUp()
 	m.expect("sh /run/by-link", 1, "in use")
-	m.expect("unshare --pid --fork --mount-proc sh /run/unused", 1, "in use")
-	m.expect("unshare --mount sh -c 'mount -t tmpfs none "+dataDir+" && sh /run/unused'", 0)
+	m.expect("unshare --pid --fork --mount-proc sh /run/empty", 1, "in use")
+	m.expect("unshare --mount sh -c 'mount -t tmpfs none "+dataDir+" && sh /run/empty'", 0)
 	m.expect("rm "+dataDir+"/member/snap/db; PATH=$PATH:. sh /run/by-link", 1, "in use")
 
+	// The check must not create the database that it tries to lock.
 	m.stop()
-	m.expect("sh /run/unused; ls "+dataDir+"/member/snap", 0, "!db")
+	m.expect("sh /run/empty --dry-run; ls "+dataDir+"/member/snap", 0, "!db")
+	m.expect("sh /run/empty; ls "+dataDir+".old.*/member/snap", 0, "!db")
 }

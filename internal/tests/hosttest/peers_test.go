@@ -9,6 +9,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
@@ -111,14 +112,15 @@ func TestRepairQuorumRecoversLastSurvivor(t *testing.T) {
 	const repair = "etcd-monitor ctl --local repair quorum"
 	asYAML := m.Read("/etc/etcd.yml")
 	m.Write("/etc/etcd.yml", jsonOf(t, asYAML))
-	m.expect(repair, 0, "!/etc/etcd.yml", "force-new-cluster: true")
+	m.installSystemctl()
+	plan := m.expect(repair, 0, "!/etc/etcd.yml")
+	if said, _ := m.Try(m.stepIn(plan, step.Found) + " --dry-run"); !strings.Contains(plan+said, "force-new-cluster: true") {
+		t.Errorf("nothing says how to force a new cluster with this file:\n%s%s", plan, said)
+	}
 	m.Write("/etc/etcd.yml", asYAML)
 
-	plan := m.expect(repair, 0, "!ETCD_FORCE_NEW_CLUSTER", "if the start fails")
-	_, step, _ := strings.Cut(plan, "On node-a, keep a copy")
-	step, _, _ = strings.Cut(step, "\n\n")
-	m.installSystemctl()
-	m.Run("#" + step)
+	plan = m.expect(repair, 0, "On node-a, keep a copy")
+	m.expect(m.stepIn(plan, step.Found), 0, "by way of /etc/etcd.yml", "!ETCD_FORCE_NEW_CLUSTER")
 
 	m.expect("etcd-monitor ctl --local put new yes && etcd-monitor ctl --local get kept", 0, "kept\nyes\n")
 	m.expect("cat /etc/etcd.yml", 0, "!force-new-cluster")
@@ -180,16 +182,14 @@ func TestPlansAreCheckedAgainstHostSettings(t *testing.T) {
 
 	const restore, repair = "etcd-monitor ctl --local snapshot restore /run/old.db", "etcd-monitor ctl --local repair quorum --data-dir=" + dataDir
 	likely := " --initial-cluster=b=https://" + Address + ":3380,c=https://" + Address + ":4380,node-a=https://" + Address + ":2380"
-	m.expect(restore, 1, likely, "!systemctl")
-	m.expect(restore+likely, 0, "systemctl stop")
+	m.expect(restore, 1, likely, "!ctl step")
+	m.expect(restore+likely, 0, `"do":"swap"`, `"unit":"etcd"`)
 	m.expect(repair, 0, "Warning: no planned member", likely, "Warning: A working majority")
 	m.expect(diagnose, 4, "A working majority")
 
 	plan := m.expect(repair+likely, 0, "Warning: A working majority")
-	_, step, _ := strings.Cut(plan, "On node-a, ")
-	step, _, _ = strings.Cut(step, "\n\n")
 	m.installSystemctl()
-	m.expect("#"+step, 1, "have a leader", "QUORUM_IS_LOST")
+	m.expect(m.stepIn(plan, step.Found), 1, "A cluster that has a quorum responds", "QUORUM_IS_LOST")
 }
 
 // TestRepairQuorumComparesTheDataOnThisHost offers older copies for a member that does not respond.

@@ -128,7 +128,7 @@ func whatCannotStart(t *testing.T, starts []start) {
 	for _, minor := range host.KnownMinorVersions {
 		t.Run(minor, func(t *testing.T) {
 			t.Parallel()
-			etcd := binaryOf(t, minor)
+			etcd := Etcd(t, minor)
 			m := New(t, etcd, etcd)
 			if slices.ContainsFunc(inEachForm("name=a"), m.rejects) {
 				t.Fatal("etcd does not start with any settings")

@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
@@ -25,7 +27,7 @@ func TestStepsChangeHowRealSystemdStartsEtcd(t *testing.T) {
 	for name, hasFlags := range map[string]bool{"flags in the unit": true, "every variable in a file": false} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			machine := withSystemd(t, buildtest.Program(t, buildtest.Exporter), etcdtest.Binary(t, "3.6"))
+			machine := WithSystemd(t, buildtest.Program(t, buildtest.Exporter), etcdtest.Binary(t, "3.6"))
 			u := unit{member: installOn(t, machine, variables, "3.6"), hasFlags: hasFlags}
 			u.startPeers(false)
 			if !hasFlags {
@@ -102,9 +104,9 @@ func (u unit) runsWith(name string) {
 
 func (u unit) follow(commands []string) { u.Run(strings.Join(commands, "\n")) }
 
-// blocksOf returns the scripts in what a command prints.
-func (u unit) blocksOf(command string) []string {
-	return regexp.MustCompile(`(?ms)^[^#\n]*sh -eu .*?^STEP\n`).FindAllString(u.Run(command), -1)
+// stepsOf returns the steps in what a command prints.
+func (u unit) stepsOf(command string) []string {
+	return printedStep.FindAllString(u.Run(command), -1)
 }
 
 func (u unit) raiseQuota() {
@@ -118,7 +120,11 @@ func (u unit) raiseQuota() {
 
 // defragmentOffline also installs etcdutl.
 func (u unit) defragmentOffline() {
-	d := space.Database{Member: &cluster.Member{Status: &cluster.Status{}}}
+	listed, _, _ := strings.Cut(u.Run(u.client(time.Minute)+"member list | grep node-a"), ",")
+	id, err := strconv.ParseUint(listed, 16, 64)
+	etcdtest.OK(u.t, err)
+
+	d := space.Database{Member: &cluster.Member{ID: cluster.ID(id), Status: &cluster.Status{}}}
 	step := space.ShrinkLearner(d, platform.Site{Name: platform.Systemd})
 
 	u.Run("rm -f /usr/bin/etcdutl")
@@ -160,12 +166,11 @@ func (u unit) forceNewCluster() {
 		status, _ := u.Try(u.client(time.Second) + "endpoint status -w fields")
 		return strings.Contains(status, `"Leader" : 0`)
 	})
-	blocks := u.blocksOf("etcd-monitor ctl --local repair quorum")
-	step := blocks[slices.IndexFunc(blocks, func(block string) bool { return strings.Contains(block, "before-recovery") })]
+	found := u.stepIn(u.Run("etcd-monitor ctl --local repair quorum"), step.Found)
 
 	if u.hasFlags {
 		u.edit("force-new-cluster", "false")
-		u.expect(step, 1, "Remove --force-new-cluster")
+		u.expect(found, 1, "remove --force-new-cluster")
 		u.Run("systemctl is-active etcd")
 		u.set("force-new-cluster", "")
 	}
@@ -173,7 +178,7 @@ func (u unit) forceNewCluster() {
 	// Another etcd on the machine could start at the same moment, and must not inherit the setting.
 	u.Write(unitFile+".d/watch.conf", "[Service]\nExecStartPre=+/bin/sh -c 'systemctl show-environment >/run/inherited'\n")
 	u.edit("snapshot-count", "5001")
-	u.Run(step)
+	u.Run(found)
 	u.runsWith("snapshot-count")
 	u.expect("cat /run/inherited; rm -r "+unitFile+".d", 0, "!FORCE")
 
@@ -207,10 +212,10 @@ func (u unit) commandsFor(id check.ID) []string {
 
 func (u unit) restore() {
 	u.Run("etcd-monitor ctl --local snapshot save /run/b.db; etcd-monitor ctl --local del kept")
-	blocks := u.blocksOf("etcd-monitor ctl --local snapshot restore /run/b.db")
+	steps := u.stepsOf("etcd-monitor ctl --local snapshot restore /run/b.db")
 
 	u.edit("snapshot-count", "7000")
-	u.follow(blocks)
+	u.follow(steps)
 	u.runsWith("snapshot-count")
 }
 
@@ -220,6 +225,6 @@ func (u unit) restoreWithDebiansUnit() {
 	u.Run("mkdir -p /etc/default " + dataDir + "/default/member; mv /etc/etcd.env /etc/default/etcd")
 	u.Run("sed -i 's,^EnvironmentFile=.*,Environment=ETCD_DATA_DIR=" + dataDir + "/default\\nEnvironmentFile=-/etc/default/%p,' " + unitFile)
 
-	u.follow(u.blocksOf("etcd-monitor ctl --local snapshot restore /run/debian.db"))
+	u.follow(u.stepsOf("etcd-monitor ctl --local snapshot restore /run/debian.db"))
 	u.runsWith("data-dir")
 }

@@ -21,8 +21,8 @@ exec unshare --mount --net --pid --uts --ipc --cgroup --fork --kill-child ../dep
 
 var booted atomic.Int32
 
-// withSystemd is New with a real systemd, in a copy of this machine's file system.
-func withSystemd(t *testing.T, monitor, etcd string) *Machine {
+// WithSystemd is New with a real systemd, in a copy of this machine's file system.
+func WithSystemd(t testing.TB, monitor, etcd string) *Machine {
 	t.Helper()
 	suite.Starts(t, "a machine with systemd")
 	if _, err := exec.LookPath("/lib/systemd/systemd"); err != nil || os.Geteuid() != 0 {
@@ -61,4 +61,27 @@ func withSystemd(t *testing.T, monitor, etcd string) *Machine {
 		printf 'root:x:0:0::/root:/bin/sh\netcd:x:990:990::/:/bin/sh\n' >/etc/passwd; printf 'root:x:0:\netcd:x:990:\ntls:x:4242:\n' >/etc/group
 		echo nameserver 127.0.0.1 >/etc/resolv.conf; hostname node-a; ip address add ` + Address + `/32 dev lo`)
 	return m
+}
+
+// Connect joins machines in a network of their own, whose switch is in the first. It returns their addresses.
+func Connect(machines ...*Machine) (addresses []string) {
+	hub := machines[0]
+	hub.t.Helper()
+	hub.Run("ip link add name eth0 type bridge")
+
+	for i, m := range machines {
+		if m != hub {
+			// Only the test's own PID namespace shows both machines.
+			port := fmt.Sprint("port", i)
+			link := suite.Command(m.t, "nsenter", "--target="+hub.pid, "--net",
+				"ip", "link", "add", "name", port, "up", "master", "eth0", "type", "veth", "peer", "name", "eth0", "netns", m.pid)
+			if out, err := link.CombinedOutput(); err != nil {
+				m.t.Fatalf("connect the machines: %v: %s", err, out)
+			}
+		}
+
+		addresses = append(addresses, fmt.Sprint("198.51.100.", 10+i))
+		m.Run("ip address add " + addresses[i] + "/24 dev eth0; ip link set eth0 up")
+	}
+	return addresses
 }
