@@ -1,13 +1,14 @@
 #!/usr/bin/env bash
 # Unpacks Debian 12's Prometheus, Alertmanager and Pushgateway into a cache outside the tree,
 # and prints that directory. They are the oldest versions that the manual names. Nothing is installed.
+# Its opt/etcd-server has the unit and the settings of Debian's etcd, without the program.
 #
 # Needs apt-get. Systems other than Debian 12 also need the debian-archive-keyring package.
 set -euo pipefail
 
 cache=${ETCD_MONITOR_TOOLS:-${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/etcd-monitor/tools}
 root=$cache/debian-$(git hash-object "${BASH_SOURCE[0]}" | cut -c1-12)
-packages=(prometheus prometheus-alertmanager prometheus-pushgateway)
+packages=(prometheus prometheus-alertmanager prometheus-pushgateway etcd-server)
 
 download() {
   local apt=(apt-get -qq -o Acquire::Retries=3 -o "APT::Sandbox::User=$(id -un)")
@@ -35,6 +36,10 @@ unpack() {
   # Tests copy this directory over a system in which /lib is a symbolic link.
   cp -a root/lib root/usr
   rm -r root/lib
+
+  # Only the drills install these.
+  dpkg-deb --extract etcd-server*.deb etcd
+  install -D -m 644 -t root/opt/etcd-server etcd/lib/systemd/system/etcd.service etcd/etc/default/etcd
 }
 
 if [[ ! -d $root ]]; then
