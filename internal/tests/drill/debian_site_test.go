@@ -33,7 +33,7 @@ type debianHost struct {
 }
 
 // installDebianEtcd does what the package does on installation. It also collects the only programs that a step gets.
-const installDebianEtcd = `cd /root/files
+const installDebianEtcd = `cd /opt/admin/files
 mv /usr/local/sbin/etcd /usr/bin; mv etcdctl etcdutl /usr/local/bin; rm -f /usr/{local/,}{s,}bin/etcd-monitor
 mv etcd.service /lib/systemd/system; mv etcd /etc/default
 install -d -o etcd -g etcd -m 700 /var/lib/etcd; systemctl enable etcd
@@ -59,7 +59,7 @@ func newDebianSite(t *testing.T, release string, members int) *debianSite {
 	s := &debianSite{t: t, desk: &debianHost{Machine: machines[0], t: t, name: "desk"}}
 	for i := 1; i <= members; i++ {
 		h := &debianHost{Machine: machines[i], t: t, name: fmt.Sprint("m", i), address: addresses[i], dataDir: debianDataDir}
-		h.receive("/root/files", packages+"/opt/etcd-server/.", clients+"/etcdctl", clients+"/etcdutl")
+		h.receive("/opt/admin/files", packages+"/opt/etcd-server/.", clients+"/etcdctl", clients+"/etcdutl")
 		h.Run("hostname " + h.name + "\n" + installDebianEtcd)
 		s.members = append(s.members, h)
 	}
@@ -126,27 +126,27 @@ func (h *debianHost) etcdctl(arguments string) (out string) {
 	return out
 }
 
-// backUp leaves the backup /root/b.db on every machine, and then overwrites the key.
+// backUp leaves the backup /opt/admin/b.db on every machine, and then overwrites the key.
 func (s *debianSite) backUp() {
 	first := s.members[0]
 	first.etcdctl("put key saved")
-	first.etcdctl("snapshot save /root/b.db")
+	first.etcdctl("snapshot save /opt/admin/b.db")
 	first.etcdctl("put key overwritten")
 
 	for _, h := range append([]*debianHost{s.desk}, s.members[1:]...) {
-		h.receive("/root", first.Path("/root/b.db"))
+		h.receive("/opt/admin", first.Path("/opt/admin/b.db"))
 	}
 }
 
 // plan runs a command with --out on a machine, copies the directory to the members, and returns the scripts in order.
 func (s *debianSite) plan(on *debianHost, command string) (scripts []string) {
-	s.t.Log(on.Run(command + " --out=/root/plan"))
+	on.Run(command + " --out=/opt/admin/plan")
 	for _, h := range s.members {
 		if h != on {
-			h.receive("/root", on.Path("/root/plan"))
+			h.receive("/opt/admin", on.Path("/opt/admin/plan"))
 		}
 	}
-	return strings.Fields(on.Run("ls /root/plan/*.sh"))
+	return strings.Fields(on.Run("ls /opt/admin/plan/*.sh"))
 }
 
 // step runs a script where the system's only programs are sh, systemctl and those of etcd. It expects the exit code and the texts.

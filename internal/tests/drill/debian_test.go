@@ -10,7 +10,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
-const debianRestore = "etcd-monitor ctl --platform=systemd snapshot restore /root/b.db"
+const debianRestore = "etcd-monitor ctl --platform=systemd snapshot restore /opt/admin/b.db"
 
 // TestRecoveriesWithDebiansUnit follows the scripts of plans on machines whose real systemd runs the unit of Debian's
 // package. The plans do not know the members' data directories.
@@ -45,11 +45,11 @@ func (s *debianSite) restoreStoppedMember() {
 	m1.Run("systemctl stop etcd")
 	scripts := s.plan(s.desk, debianRestore)
 
-	m1.Run("mv /root/plan/etcd-monitor /root")
+	m1.Run("mv /opt/admin/plan/etcd-monitor /opt/admin")
 	for _, script := range scripts {
-		m1.refuses(script, "Copy that binary to /root/plan/etcd-monitor", "Nothing was changed")
+		m1.refuses(script, "Copy that binary to /opt/admin/plan/etcd-monitor", "Nothing was changed")
 	}
-	m1.Run("mv /root/etcd-monitor /root/plan")
+	m1.Run("mv /opt/admin/etcd-monitor /opt/admin/plan")
 
 	s.restore(scripts)
 	m1.Run("ls " + debianDataDir + ".old.*/member/snap/db")
