@@ -36,7 +36,7 @@ func TestCtlSnapshotCommandsWorkWithObjectStore(t *testing.T) {
 	run(2, "--keep requires FILE to be a directory", "snapshot", "save", "--keep=1", "s3://etcd/my.db")
 	run(0, "s3://etcd/my.db can be restored", "snapshot", "check", "s3://etcd/my.db")
 	run(1, "there is no backup none.db", "snapshot", "check", "s3://etcd/none.db")
-	run(0, "etcdutl snapshot restore my.db", "snapshot", "restore", "s3://etcd/my.db")
+	run(0, `"backup":{"file":"my.db"`, "snapshot", "restore", "s3://etcd/my.db")
 	run(1, "my.db already exists", "snapshot", "restore", "s3://etcd/my.db")
 	run(1, "bucket does not exist", "snapshot", "save", "s3://nowhere/x.db")
 	if entries, err := os.ReadDir(filepath.Join(server.Dir, "etcd/all/east")); err != nil || len(entries) != 2 {

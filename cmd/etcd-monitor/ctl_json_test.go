@@ -14,7 +14,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ctl"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
-	"github.com/etcd-monitor/etcd-monitor/internal/change/recovery"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/census"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
@@ -93,7 +92,7 @@ var jsonCommands = []jsonCommand{
 	{name: "compaction", args: "--dry-run", ours: ctl.Outcome{}},
 	{name: "defrag", args: "--dry-run --allow-outage", ours: ctl.Outcome{}},
 	{name: "repair nospace", args: "--dry-run --allow-outage", ours: ctl.Outcome{}},
-	{name: "repair quorum", ours: recovery.Recovery{}, code: cli.ExitFailed}, // the cluster has one
+	{name: "repair quorum", ours: ctl.RecoveryResult{}, code: cli.ExitFailed}, // the cluster has one
 	{name: "ok-to-stop", args: "$M1", ours: ops.StopAnswer{}},
 	{name: "unlock", ours: ctl.UnlockResult{}},
 
@@ -113,6 +112,9 @@ var jsonCommands = []jsonCommand{
 
 func TestEveryOwnCtlCommandIsInJSONTable(t *testing.T) {
 	for _, name := range ownCommandsOfCtl() {
+		if name == "step" { // It has no output of its own: a caller reads its exit code.
+			continue
+		}
 		if !slices.ContainsFunc(jsonCommands, func(c jsonCommand) bool { return c.name == name && c.ours != nil }) {
 			t.Errorf("ctl %s: add it to jsonCommands, with the type of its output", name)
 		}

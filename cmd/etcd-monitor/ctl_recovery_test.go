@@ -16,8 +16,11 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/etcdutl/v3/etcdutl"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/steptest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
@@ -193,17 +196,17 @@ func (s *site) check(revision int64) {
 	}
 }
 
-// step is a step of an operator, as printed.
-type step struct {
+// printedStep is a step of an operator, as printed.
+type printedStep struct {
 	text     string
 	commands []string // for systemd
 }
 
-func steps(printed string) []step {
-	var all []step
+func steps(printed string) []printedStep {
+	var all []printedStep
 	for _, part := range regexp.MustCompile(`(?m)^# \d+\. `).Split(printed, -1)[1:] {
 		text, block, _ := strings.Cut(strings.TrimSpace(part), "\n")
-		all = append(all, step{text, []string{block}})
+		all = append(all, printedStep{text, []string{block}})
 	}
 	return all
 }
@@ -262,11 +265,11 @@ func (s *site) crash(machines ...int) {
 // recoverFromFirst carries out the steps of a recovery whose survivor is on the first machine.
 func (s *site) recoverFromFirst(printed string) {
 	s.t.Helper()
-	for _, step := range steps(printed) {
-		for _, command := range step.commands {
+	for _, each := range steps(printed) {
+		for _, command := range each.commands {
 			if name := regexp.MustCompile(`.* member add m(\d) .*`).FindStringSubmatch(command); name != nil {
 				s.add(int(name[1][0]-'1'), name[0])
-			} else if strings.HasPrefix(step.text, "On every other machine") {
+			} else if strings.HasPrefix(each.text, "On every other machine") {
 				s.run(1, command)
 				s.run(2, command)
 			} else {
@@ -276,21 +279,19 @@ func (s *site) recoverFromFirst(printed string) {
 	}
 }
 
-// kubeadm checks the command that edits the manifest of a static pod.
+// kubeadm checks that the survivor's step forces a new cluster through the manifest of a static pod.
 func (s *site) kubeadm(printed string) {
 	s.t.Helper()
-	edit := regexp.MustCompile(`sed -E '[^']*' \S+ > \S+`).FindString(printed)
-	edit = regexp.MustCompile(`/\S+/etcd.yaml > /\S+/etcd.yaml`).ReplaceAllString(edit, "parked.yaml > etcd.yaml")
-	etcdtest.OK(s.t, os.WriteFile(filepath.Join(s.machine(0), "parked.yaml"), []byte("  - command:\n    - etcd\n    - --name=m1\n    name: etcd\n"), 0o600))
-	if got, want := s.run(0, edit+"; cat etcd.yaml"), "  - command:\n    - etcd\n    - --force-new-cluster\n    - --name=m1\n    name: etcd\n"; got != want {
-		s.t.Errorf("%s writes\n%s", edit, got)
+	found := lists.First(steptest.In(s.t, printed), func(planned step.Step) bool { return planned.Do == step.Found })
+	if found.Survivor.Method != step.ForceNewCluster || found.Site.Manifest != "/etc/kubernetes/manifests/etcd.yaml" {
+		s.t.Errorf("for kubeadm:\n%s", printed)
 	}
 }
 
 // add runs a command that adds a member, and starts the member as the command says.
 func (s *site) add(machine int, command string) {
 	s.t.Helper()
-	plan := s.run(0, command+" --dry-run")
+	plan := s.run(0, steptest.In(s.t, command)[0].Commands[0]+" --dry-run")
 	var settings []string
 	for _, flag := range regexp.MustCompile(`--(\S+?)=(\S+)`).FindAllStringSubmatch(plan, -1) {
 		settings = append(settings, strings.ToUpper(strings.ReplaceAll(flag[1], "-", "_"))+"="+flag[2])
@@ -312,20 +313,20 @@ func TestRecoverFromBackup(t *testing.T) {
 	raised := 1_000_000_000 + revision
 	for command, least := range map[string]int64{
 		repair + "'a backup.db'": raised, repair + "'a copy' --kubernetes=no": revision,
-		"etcd-monitor ctl snapshot restore 'a backup.db.gz' --data-dir='data of etcd'": raised,
+		"etcd-monitor ctl --platform=systemd snapshot restore 'a backup.db.gz' --data-dir='data of etcd'": raised,
 	} {
 		s.lose(0, 1, 2)
 		printed := s.run(0, command)
-		for _, step := range steps(printed) {
+		for _, each := range steps(printed) {
 			machines := []int{0, 1, 2}
-			if name := regexp.MustCompile(`machine of m(\d)`).FindStringSubmatch(step.text); name != nil {
+			if name := regexp.MustCompile(`machine of m(\d)`).FindStringSubmatch(each.text); name != nil {
 				machines = []int{int(name[1][0] - '1')}
-			} else if strings.HasPrefix(step.text, "Unpack") || strings.HasPrefix(step.text, "Count") {
+			} else if strings.HasPrefix(each.text, "Unpack") || strings.HasPrefix(each.text, "Count") {
 				machines = machines[:1]
 			}
 			for _, i := range machines {
-				for _, command := range step.commands {
-					if strings.Contains(command, "etcdutl") && i > 0 {
+				for _, command := range each.commands {
+					if strings.Contains(command, `"do":"prepare"`) && i > 0 {
 						s.run(0, "cp a* '"+s.machine(i)+"'")
 					}
 					s.run(i, "export ETCDCTL_ENDPOINTS="+s.urls[0]+"\n"+command)

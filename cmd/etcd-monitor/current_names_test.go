@@ -12,6 +12,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ctl"
 	"github.com/etcd-monitor/etcd-monitor/internal/diskbench"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/logs"
@@ -80,6 +81,9 @@ func namesInOutput() []string {
 func namesOfFields(path string, t reflect.Type, outer []reflect.Type) []string {
 	for slices.Contains([]reflect.Kind{reflect.Pointer, reflect.Slice, reflect.Map}, t.Kind()) {
 		t = t.Elem()
+	}
+	if t == reflect.TypeFor[step.Entry]() { // It is written as its listing.
+		t = reflect.TypeOf(step.Entry{}.Listing())
 	}
 	if t.Kind() != reflect.Struct || slices.Contains(outer, t) {
 		return nil

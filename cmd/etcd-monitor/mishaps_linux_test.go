@@ -99,6 +99,7 @@ var withoutMishapRow = map[string]string{
 	"repair corrupt":   "it differs from repair nospace only in its steps",
 	"repair quorum":    "it only prints commands",
 	"snapshot remove":  "it removes files as snapshot save --keep does",
+	"step":             "the tests of package runner, and the drills, kill and hinder each step",
 }
 
 // mishapColumn is something that goes wrong while a command runs.

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/golden"
 )
 
@@ -59,13 +60,13 @@ func stepsOf(name Name) string {
 	s, p := Site{Name: name}, name.platform()
 	stop := s.Stop()
 	if IsStaticPod(s) {
-		stop[len(stop)-1] = "# Wait until crictl ps no longer lists the container."
+		stop = []string{"mv " + s.manifest() + " " + Parked + " --backup=numbered", "# Wait until crictl ps no longer lists the container."}
 	}
 
 	text := "\nWith `--platform=" + string(name) + "`:\n\n"
-	line := func(title string, step display.Step) {
-		if step.Text != "" || len(step.Commands) > 0 {
-			text += "* **" + title + ":** " + strings.ReplaceAll(strings.TrimSpace(step.String()), " "+Parked, " ~root") + "\n"
+	line := func(title string, item display.Step) {
+		if item.Text != "" || len(item.Commands) > 0 {
+			text += "* **" + title + ":** " + strings.ReplaceAll(strings.TrimSpace(item.String()), " "+Parked, " ~root") + "\n"
 		}
 	}
 
@@ -100,18 +101,16 @@ func numberedList(s Site, p procedure) string {
 	paragraphs := []string{p.text + "\n"}
 	for i, part := range p.parts {
 		var commands []string
-		for _, command := range part.commands {
-			switch {
-			case command == moveDBAside:
-				db := s.rancherRoot() + "/server/db"
+		for _, command := range s.shownCommands(part, step.Backup{File: "FILE"}) {
+			switch db := MovedDirectory(s); {
+			case strings.HasPrefix(command, "mv "+db+" "):
 				commands = append(commands, "db="+db, `{ [ ! -e $db/etcd/member/snap/db ] || flock -n $db/etcd/member/snap/db true; }`, `mv $db "$(mktemp -d $db.old.XXXX)"`)
-			case !strings.HasPrefix(command, "{"):
-				command = strings.TrimSuffix(command, ignoreCopyFailure)
-				commands = append(commands, s.expandCommand(command, procedureInput{File: "FILE"})...)
+			default:
+				commands = append(commands, strings.Replace(command, step.NewDirectory, `"$(mktemp -d `+step.NewDirectory+`)"`, 1))
 			}
 		}
 
-		machine := strings.Replace(part.on, thisMachine, "your workstation", 1)
+		machine := strings.Replace(part.on, step.ThisMachine, "your workstation", 1)
 		paragraphs = append(paragraphs, fmt.Sprintf("%d. **On %s:** %s\n", i+1, machine, part.text), codeBlock("   ", commands))
 	}
 	return strings.Join(paragraphs, "\n")
@@ -165,34 +164,10 @@ func TestCommandsHaveNoUnfilledPlaceholders(t *testing.T) {
 	}
 }
 
-func TestProcedureHasABlockForEachMachine(t *testing.T) {
-	step, _ := Site{}.expandProcedure(procedure{text: "Do it.", parts: []part{
-		{on: "one node", commands: []string{"first-command"}},
-		{on: "another node", commands: []string{"second-command"}},
-	}}, procedureInput{})
-
-	for _, block := range slices.Concat(step.Commands, Blocks(display.Body("1", step))) {
-		if strings.Contains(block, "first-command") && strings.Contains(block, "second-command") {
-			t.Error(block)
-		}
-	}
-}
-
-func TestK3sRestoreMovesOnlyK3sData(t *testing.T) {
-	for dir, want := range map[string]string{
-		"/data/my k3s/server/db/etcd": `mv '/data/my k3s/server/db' `,
-		"/var/lib/etcd":               "mv /var/lib/rancher/k3s/server/db ",
-	} {
-		if step, _ := (Site{Name: K3s, DataDir: dir}).Restore("FILE"); !strings.Contains(step.String(), want) {
-			t.Errorf("%s: %s", dir, step)
-		}
-	}
-}
-
 func TestUnknownPlatformGetsInstructionsInWords(t *testing.T) {
-	step := Site{}.Do("Restart it:", Site.Restart)
-	if step.String() != "Restart it: stop etcd, and wait until it has ended, then start etcd." {
-		t.Error(step)
+	restart := Site{}.Do("Restart it:", Site.Restart)
+	if restart.String() != "Restart it: stop etcd, and wait until it has ended, then start etcd." {
+		t.Error(restart)
 	}
 }
 

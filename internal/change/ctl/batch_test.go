@@ -289,6 +289,7 @@ func TestBatchTextIsDecodedLikeOtherFiles(t *testing.T) {
 }
 
 func TestBatchRefusesExcessiveSizes(t *testing.T) {
+	const maxCommandWords, maxCommandBytes = 100_000, 8 << 20 // the limits of package shellwords
 	defer debug.SetGCPercent(debug.SetGCPercent(100))
 	file := filepath.Join(t.TempDir(), "batch")
 	for arguments, want := range map[string]string{

@@ -4,17 +4,21 @@ import (
 	"bytes"
 	"context"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
-// TestMain lets tests start this binary as etcdctl, as an etcd member, or as an undelete that they kill.
+// TestMain lets tests start this binary as etcdctl, as an etcd member, as the ctl that runs a step, or as an undelete that they kill.
 func TestMain(m *testing.M) {
 	etcdtest.Main()
 	RunAsEtcdctl()
 	runAsUndelete()
+	if filepath.Base(os.Args[0]) == "etcd-monitor" { // a link, or the copy that --out has made
+		os.Exit(Run(context.Background(), os.Args[2:], os.Stdout, os.Stderr))
+	}
 	os.Exit(m.Run())
 }
 

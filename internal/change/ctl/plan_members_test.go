@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/recovery"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -86,7 +86,7 @@ func TestMovedMemberStopsOnlyARestore(t *testing.T) {
 		r.Voters, r.VotersFrom = voters, &recovery.Source{}
 		restores := r.Restore != nil
 		q := repairQuorum{target: &target{local: true, ownMember: own}}
-		q.checkMembers(t.Context(), platform.Site{}, &r)
+		q.checkMembers(t.Context(), recovery.Request{}, &r)
 
 		said := strings.Join(append(q.notes, r.Refusals...), "\n")
 		if refused := len(r.Refusals) > 0; refused != restores || !strings.Contains(said, moved) {
@@ -109,25 +109,47 @@ func TestInitialClusterYieldsEachMemberOnce(t *testing.T) {
 	}
 }
 
-func TestRecoveryWarnsOfLocalPeerURLIfClusterSpansMachines(t *testing.T) {
+func TestRecoveryRefusesLocalPeerURLIfClusterSpansMachines(t *testing.T) {
 	const local, remote = "http://localhost:2380", "http://192.0.2.2:2380"
 	for _, c := range []struct {
-		planned, added string
-		warns          bool
+		planned, added, client string
+		offered                string // the peer URL in the command that the refusal prints
 	}{
-		{local, remote, true},
-		{"http://127.0.0.1:2380", remote, true},
-		{local, "http://localhost:2381", false},
-		{"http://192.0.2.1:2380", remote, false},
+		{planned: local, added: remote, client: "http://192.0.2.1:2379", offered: "http://192.0.2.1:2380"},
+		{planned: "http://127.0.0.1:2380", added: remote, client: "http://localhost:2379", offered: "URL"},
+		{planned: local, added: "http://localhost:2381"},
+		{planned: "http://192.0.2.1:2380", added: remote},
 	} {
-		voters, err := parseInitialCluster("a=" + c.planned)
-		etcdtest.OK(t, err)
-		r := recovery.Recovery{Voters: voters, Listed: []cluster.ListedMember{{PeerURLs: []string{local}}, {PeerURLs: []string{c.added}}}}
+		listed := []cluster.ListedMember{{PeerURLs: []string{c.planned}, ClientURLs: []string{c.client}}, {PeerURLs: []string{c.added}}}
+		check := func(members string, isGiven bool) (refusal string, warns bool) {
+			voters, err := parseInitialCluster(members)
+			etcdtest.OK(t, err)
+			request := recovery.Request{Command: "again"}
+			if isGiven {
+				request.Members = voters
+			}
 
-		q := repairQuorum{target: &target{}}
-		q.checkMembers(t.Context(), platform.Site{}, &r)
-		if warns := strings.Contains(strings.Join(q.notes, "\n"), "Warning:"); warns != c.warns || len(r.Refusals) > 0 {
-			t.Errorf("%+v: notes %q, refusals %q", c, q.notes, r.Refusals)
+			r := recovery.Recovery{Voters: voters, Listed: listed, Founder: "a", Steps: make([]step.Entry, 1)}
+			q := repairQuorum{target: &target{}}
+			q.checkMembers(t.Context(), request, &r)
+			if len(r.Steps)+len(r.Refusals) != 1 {
+				t.Errorf("%+v: steps %v, refusals %q", c, r.Steps, r.Refusals)
+			}
+			return strings.Join(r.Refusals, "\n"), strings.Contains(strings.Join(q.notes, "\n"), "Warning:")
+		}
+
+		refusal, warns := check("a="+c.planned, false)
+		if _, offered, _ := strings.Cut(refusal, "again --initial-cluster=a="); offered != c.offered || (refusal == "") != (c.offered == "") || warns {
+			t.Errorf("%+v: refusal %q, warns: %t", c, refusal, warns)
+		}
+		if refusal, warns := check("a="+c.planned, true); refusal != "" || warns != (c.offered != "") {
+			t.Errorf("%+v, repeated in --initial-cluster: refusal %q, warns: %t", c, refusal, warns)
+		}
+
+		if strings.Contains(c.offered, "://") {
+			if refusal, warns := check("a="+c.offered, true); refusal != "" || warns {
+				t.Errorf("%+v, with the offered command: refusal %q, warns: %t", c, refusal, warns)
+			}
 		}
 	}
 }

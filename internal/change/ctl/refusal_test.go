@@ -71,6 +71,9 @@ func TestRefusalIsPrintedOnce(t *testing.T) {
 	needsNoQuorum := map[string]bool{"repair quorum": true, "snapshot save": true, "census": true}
 	for _, c := range commands() {
 		line := c.name + " " + inDir.Replace(commandSamples[c.name].args)
+		if c.name == "step" { // Its refusals depend on the machine, so package runner tests them.
+			continue
+		}
 		if c.offline || c.name == "snapshot restore" {
 			expect(noEtcd, line, "no such file")
 			continue

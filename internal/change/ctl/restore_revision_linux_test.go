@@ -22,6 +22,12 @@ func useOldEtcdutl(t *testing.T) {
 
 var alternative = regexp.MustCompile(`miss new writes.* To print that plan: etcd-monitor ctl (.*--kubernetes=no)`)
 
+// These match a plain command and the data of a step, which JSON output quotes once more.
+var (
+	restoresBackup = regexp.MustCompile(`etcdutl snapshot restore |"do\\?":\\?"prepare`)
+	raisesRevision = regexp.MustCompile(`--bump-revision|--mark-compacted|"(bump|raise_to)\\?":`)
+)
+
 func TestEveryRestoreRaisesTheRevisionOrOffersAnotherPlan(t *testing.T) {
 	suite.Integration(t)
 	t.Chdir(savedBackup(t))
@@ -32,12 +38,12 @@ func TestEveryRestoreRaisesTheRevisionOrOffersAnotherPlan(t *testing.T) {
 			line := "--platform=systemd " + command + " --endpoints=127.0.0.1:1 --user=ann:hunter2 " + output
 			plan, said := planOf(t, line)
 			offered := alternative.FindStringSubmatch(said)
-			if !strings.Contains(plan, "--bump-revision") || offered == nil || strings.Contains(plan+said, "hunter2") {
+			if !raisesRevision.MatchString(plan) || offered == nil || strings.Contains(plan+said, "hunter2") {
 				t.Fatalf("%s:\n%s", line, said)
 			}
 
 			plan, said = planOf(t, offered[1]+" --password=hunter2")
-			if !strings.Contains(plan, "etcdutl snapshot restore") || strings.Contains(plan+said, "mark-compacted") || strings.Contains(said, "too old") {
+			if !restoresBackup.MatchString(plan) || raisesRevision.MatchString(plan+said) || strings.Contains(said, "too old") {
 				t.Errorf("%s:\n%s", offered[1], said)
 			}
 		}
@@ -73,7 +79,7 @@ func TestOldEtcdutlFailsTheFirstStepButNoOwnProcedure(t *testing.T) {
 	for _, name := range platform.Names() {
 		dir, data := t.TempDir(), filepath.Join(t.TempDir(), "data")
 		plan, _ := planOf(t, "--platform="+name+" snapshot restore a.db --data-dir="+data+" --out="+dir)
-		if _, isNative := (platform.Site{Name: platform.Name(name)}).Restore(""); isNative {
+		if platform.HasOwnProcedures(platform.Site{Name: platform.Name(name)}) {
 			if strings.Contains(plan, "too old") {
 				t.Errorf("%s does not run etcdutl:\n%s", name, plan)
 			}

@@ -20,6 +20,7 @@ func savedBackup(t *testing.T, flags ...string) string {
 	if code, _, errs := runArgs(t, append(args, flags...)...); code != cli.ExitOK {
 		t.Fatal(errs)
 	}
+	etcdtest.OK(t, c.Member(0).Kill()) // A step would take it for the member of this machine.
 	return dir
 }
 
@@ -72,14 +73,16 @@ func TestRestoreOnlyPrintsCommands(t *testing.T) {
 	t.Parallel()
 	dir := savedBackup(t)
 	file, data := filepath.Join(dir, "a.db"), filepath.Join(dir, "data")
-	for line, accepted := range map[string]bool{
-		"snapshot restore FILE":                          true,
-		"snapshot restore FILE --data-dir=DIR":           true,
-		"snapshot restore FILE --data-dir DIR -w json":   true,
-		"--data-dir=DIR snapshot restore FILE":           true,
-		"--data-dir DIR snapshot restore FILE":           false,
-		"snapshot restore FILE --data-dir=DIR --name=m1": false,
-		"snapshot restore FILE --skip-hash-check":        false,
+	for line, want := range map[string]int{
+		"snapshot restore FILE":                                   cli.ExitOK,
+		"snapshot restore FILE --data-dir=DIR":                    exitNotDone,
+		"--data-dir=DIR snapshot restore FILE":                    exitNotDone,
+		"snapshot restore FILE --data-dir DIR -w json":            cli.ExitOK,
+		"snapshot restore FILE --data-dir=DIR --platform=systemd": cli.ExitOK,
+		"snapshot restore FILE --data-dir=DIR --out=DIR.plan":     cli.ExitOK,
+		"--data-dir DIR snapshot restore FILE":                    cli.ExitFailed, // etcdctl rejects it
+		"snapshot restore FILE --data-dir=DIR --name=m1":          cli.ExitUsage,
+		"snapshot restore FILE --skip-hash-check":                 cli.ExitUsage,
 	} {
 		args := strings.Fields(line)
 		for i := range args {
@@ -87,7 +90,8 @@ func TestRestoreOnlyPrintsCommands(t *testing.T) {
 		}
 		code, out, errs := runArgs(t, args...)
 		warned := strings.HasPrefix(errs, "# etcd-monitor: warning: NOTHING WAS RESTORED")
-		if _, err := os.Stat(data); err == nil || (code == cli.ExitOK) != accepted || warned != accepted {
+		printsCommands := (want == cli.ExitOK || want == exitNotDone) && !strings.Contains(line, "--out")
+		if _, err := os.Stat(data); err == nil || code != want || warned != printsCommands {
 			t.Errorf("%s: exit code %d\n%s%s", line, code, out, errs)
 		}
 	}

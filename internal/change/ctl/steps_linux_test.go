@@ -9,22 +9,30 @@ import (
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
-	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
-// A failed step removes its partial copy and stops the later steps, but not the operator's shell.
+// A failed step stops the later steps, but not the operator's shell.
 func TestPastedStepsStopAtFirstFailure(t *testing.T) {
 	const name, unprintable = "it's $HOME!!\nSTEP\n`b`", "\x1b'; echo c"
-	record := func(text string) string { return platform.Call("printf", "%s,", text) + " >> log" }
-	text := formatSteps("a\nexit", shellComment("A member's (data); exit"), platform.Site{}, []display.Step{
-		display.Do("It's first.", record(name)),
-		display.Do("Only in words.", "# Stop etcd."),
-		display.Do("Another name.", record(unprintable)),
-		display.Do("It fails.", platform.RemoveOnFailure("half", "touch half", display.Require("! true", "No."), record("after the guard"))...),
-		display.Do("It is skipped.", record("later")),
-		display.Do("This too.", record("last")),
-	})
+	record := func(text string) string { return `sh -c 'printf %s, "$0" >> log' ` + display.ShellQuote(text) }
+	runs := func(text string, commands ...string) step.Entry {
+		return step.Entry{Text: text, Step: &step.Step{Do: step.Run, Commands: commands}}
+	}
+	text := printedPlan{lost: "a\nexit", steps: []step.Entry{
+		runs("It's first.", record(name)),
+		{Text: "Only in words.", Before: "Stop etcd."},
+		runs("Another name.", record(unprintable)),
+		runs("It fails.", "false", record("after the failure")),
+		runs("It is skipped.", record("later")),
+		runs("This too.", record("last")),
+	}}.asCommands(shellComment("A member's (data); exit"))
+
+	bin := t.TempDir()
+	self, err := os.Executable()
+	etcdtest.OK(t, err)
+	etcdtest.OK(t, os.Symlink(self, bin+"/etcd-monitor"))
 
 	for shell, flags := range map[string]string{"bash": "--norc --noediting -i", "dash": "-i", "zsh": "-f -i"} {
 		t.Run(shell, func(t *testing.T) {
@@ -34,7 +42,7 @@ func TestPastedStepsStopAtFirstFailure(t *testing.T) {
 
 			cmd := exec.CommandContext(t.Context(), shell, strings.Fields(flags)...)
 			cmd.Dir = t.TempDir()
-			cmd.Env = []string{"HOME=" + cmd.Dir, "PATH=" + os.Getenv("PATH")}
+			cmd.Env = []string{"HOME=" + cmd.Dir, "PATH=" + bin + ":" + os.Getenv("PATH")}
 			cmd.Stdin = strings.NewReader(text + "echo $? * >> log\n")
 			cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // An interactive shell would take the terminal.
 			out, err := cmd.CombinedOutput()

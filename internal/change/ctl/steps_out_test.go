@@ -8,8 +8,10 @@ import (
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/steptest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
@@ -62,7 +64,7 @@ func TestFailedWriteLeavesNoPartOfAPlan(t *testing.T) {
 	d := scriptDir{path: t.TempDir()}
 	write(t, filepath.Join(d.path, "2"), "kept")
 
-	err := d.create([]platform.ScriptFile{{Name: "1"}, {Name: "2"}, {Name: "3"}})
+	err := d.create([]step.ScriptFile{{Name: "1"}, {Name: "2"}, {Name: "3"}})
 	left, _ := os.ReadDir(d.path)
 	kept, _ := os.ReadFile(filepath.Join(d.path, "2"))
 	if err == nil || len(left) != 1 || string(kept) != "kept" {
@@ -70,24 +72,29 @@ func TestFailedWriteLeavesNoPartOfAPlan(t *testing.T) {
 	}
 }
 
-func TestOutWritesThePrintedBlocksOnEveryPlatform(t *testing.T) {
+const threeMembers = "--initial-cluster=m1=http://127.0.0.1:1,m2=http://127.0.0.1:2,m3=http://127.0.0.1:3"
+
+func TestOutWritesThePrintedStepsOnEveryPlatform(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	file := filepath.Join(savedBackup(t), "a.db")
 
-	block := regexp.MustCompile(`(?ms)^case \$- in.*?^STEP$`)
-	varying := regexp.MustCompile(`\d{8}T[\d.]+Z| --out=\S+|--bump-revision \d+|cluster_id=\w+ revision=\d+|"\$([A-Z_]+)"`)
-	blocksIn := func(text string) string {
-		return varying.ReplaceAllString(strings.Join(block.FindAllString(text, -1), "\n"), "$1")
+	varying := regexp.MustCompile(`\d{8}T[\d.]+Z| --out=[^ "]+|"(bump|revision)":\d+|"cluster_id":"\w+"`)
+	callsIn := func(text string) (calls string) {
+		for _, s := range steptest.In(t, text) {
+			if s.Script = nil; s.Do != step.Note { // A pasted plan has only the words of a note.
+				calls += s.Call() + "\n"
+			}
+		}
+		return varying.ReplaceAllString(calls, "")
 	}
 
 	for _, name := range platform.Names() {
 		dir := filepath.Join(t.TempDir(), "plan")
-		line := "--platform=" + name + " snapshot restore --kubernetes=yes " +
-			"--initial-cluster=m1=http://127.0.0.1:1,m2=http://127.0.0.1:2,m3=http://127.0.0.1:3"
+		line := "--platform=" + name + " snapshot restore --kubernetes=yes " + threeMembers
 		_, printed, _ := runLine(t.Context(), line, file)
-		if !strings.HasSuffix(printed, "add --out=DIR.\n") {
-			t.Errorf("%s: the plan does not end with --out", name)
+		if !strings.Contains(printed, "use --out=DIR.\n") {
+			t.Errorf("%s: the plan does not mention --out", name)
 		}
 
 		code, overview, errs := runLine(t.Context(), line, file, "--out="+dir)
@@ -97,7 +104,7 @@ func TestOutWritesThePrintedBlocksOnEveryPlatform(t *testing.T) {
 		if strings.Contains(errs, "printed commands") || !strings.Contains(overview, "Nothing was restored") {
 			t.Errorf("%s: the overview is wrong about what to do next:\n%s%s", name, overview, errs)
 		}
-		if strings.Contains(overview, "and the API server") != strings.Contains(printed, "kube-apiserver.yaml") {
+		if strings.Contains(overview, "and the API server") != strings.Contains(printed, `"pods":["kube-apiserver"]`) {
 			t.Errorf("%s: the outline is wrong about the API server:\n%s", name, overview)
 		}
 
@@ -107,7 +114,7 @@ func TestOutWritesThePrintedBlocksOnEveryPlatform(t *testing.T) {
 			etcdtest.OK(t, err)
 			scripts.Write(script)
 		}
-		if got, want := blocksIn(scripts.String()), blocksIn(printed); got != want || got == "" {
+		if got, want := callsIn(scripts.String()), callsIn(printed); got != want || got == "" {
 			t.Errorf("%s: the scripts have\n%s\nand the plan has\n%s", name, got, want)
 		}
 	}

@@ -226,7 +226,7 @@ func TestBackupMessagesMatchObjectStoreBehaviour(t *testing.T) {
 	mayNotList.Store(true)
 	store.Set("east//night.db", l.objects[l.older])
 	run(true, "can be restored", "check", "s3://etcd/east//night.db")
-	run(true, "etcdutl snapshot restore other.db", "restore", "s3://etcd/east/other.db")
+	run(true, `"backup":{"file":"other.db"`, "restore", "s3://etcd/east/other.db")
 	run(false, "or it does not exist", "check", "s3://etcd/east/none.db")
 }
 

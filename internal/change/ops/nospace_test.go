@@ -32,7 +32,7 @@ func quota(id cluster.ID, mib float64) change {
 // that is left, and no other.
 func TestCheckSpaceExplainsWhyAlarmStaysActive(t *testing.T) {
 	const again = "Then repeat the repair:\n       etcd-monitor ctl repair nospace --allow-outage"
-	cures := []string{"etcdutl defrag", "del --prefix", "--quota-backend-bytes=", "Compact those too", "has caught up", "alarm disarm"}
+	cures := []string{`"do":"defragment"`, "del --prefix", "--quota-backend-bytes=", "Compact those too", "has caught up", "alarm disarm"}
 	for _, c := range []struct {
 		name  string
 		keep  int64
@@ -45,7 +45,7 @@ func TestCheckSpaceExplainsWhyAlarmStaysActive(t *testing.T) {
 		{"objects of Kubernetes", 0, healthy(1, sized(399, 399, 1), func(f *Facts) { f.Kubernetes = true }), []string{"snapshot save", "with kubectl", again}},
 		{"current keys, also on a learner", 0, healthy(2, learner(1), sized(399, 399, 1, 2)), []string{"del --prefix", again}},
 		{"kept revisions", 50, healthy(3, sized(399, 399, 1, 2, 3)), []string{"the last 50 revisions", "Compact those too", again}},
-		{"a learner", 0, healthy(2, learner(2), sized(8, 8, 1), sized(399, 399, 2)), []string{"etcdutl defrag", "  etcd-monitor ctl member remove m2\n", again}},
+		{"a learner", 0, healthy(2, learner(2), sized(8, 8, 1), sized(399, 399, 2)), []string{`"do":"defragment"`, "  etcd-monitor ctl member remove m2\n", again}},
 		{"a voter that was skipped", 0, healthy(3, sized(8, 8, 1, 2), sized(399, 9, 3)), []string{"of m3", "has caught up", again}},
 		{"a smaller quota", 0, healthy(3, sized(99, 99, 1, 2, 3), quota(2, 100)), []string{"host of m2, set etcd's --quota-backend-bytes=419430400", again}},
 		{"a learner with a smaller quota", 0, healthy(2, learner(2), sized(99, 99, 1, 2), quota(2, 100)), []string{"--quota-backend-bytes=419430400"}},
@@ -99,7 +99,7 @@ func TestRefusedOrPartialPlanAdvisesWhatToDo(t *testing.T) {
 		{"Kubernetes compacts", RepairNoSpace{}, healthy(3, full, func(f *Facts) { f.Kubernetes = true }), "compact", "limit the client"},
 		{"a new address", UpdatePeerURLs{"m3", []string{"http://new:2380"}}, healthy(3), "update_member", "ETCD_ADVERTISE_CLIENT_URLS"},
 		{"a full learner", RepairNoSpace{}, healthy(4, full, learner(4), sized(399, 9, 4)), "compact", "the learner m4"},
-		{"a learner is skipped", Defragment{}, healthy(4, learner(4)), "defragment m2", "etcdutl defrag"},
+		{"a learner is skipped", Defragment{}, healthy(4, learner(4)), "defragment m2", `"do":"defragment"`},
 		{"defragmenting while one is down", Defragment{}, healthy(3, down(3)), "refused", "`etcd-monitor ctl member remove m3`"},
 		{"defragmenting the only member", Defragment{}, healthy(1), "refused", "--allow-outage"},
 		{"outside the hours", Defragment{Hours: night}, healthy(3), "refused", "--hours=''"},

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/datadir"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
@@ -105,7 +107,7 @@ func differ(revision int64, err error) circumstance {
 }
 
 func given(circumstances ...circumstance) Request {
-	r := Request{DataDir: "/var/lib/etcd", Command: "again"}
+	r := Request{Site: platform.Site{DataDir: "/var/lib/etcd"}, Command: "again"}
 	for _, c := range append([]circumstance{unknown(cluster.UnknownNoAnswer), differ(0, nil)}, circumstances...) {
 		c(&r)
 	}
@@ -119,10 +121,25 @@ type plans map[string]struct {
 	want    string
 }
 
+// describe returns the words of the steps, their data, and their commands as they run.
+func describe(steps []step.Entry) string {
+	var b strings.Builder
+	for _, n := range step.Number(steps, 1) {
+		fmt.Fprintln(&b, n.Outline, n.Words())
+		if n.Step != nil {
+			fmt.Fprintln(&b, n.Step.Call(), n.Step.Commands)
+		}
+	}
+	return b.String()
+}
+
+// These parts of a plan say how the survivor becomes a cluster of one.
+const forces, restores = `"method":"force-new-cluster"`, `"method":"restore"`
+
 func (cases plans) check(t *testing.T) {
 	for name, c := range cases {
 		r := Plan(c.request)
-		got := fmt.Sprintf("%s\n%v\nrestores %v\n", r.Lost, r.Steps, r.Restore)
+		got := fmt.Sprintf("%s\n%v\nrestores %v\n", r.Lost, describe(r.Steps), r.Restore)
 		for _, s := range r.Sources {
 			if s.Chosen {
 				got += "uses " + s.Name
@@ -216,9 +233,9 @@ func TestPlanDescribesDataLoss(t *testing.T) {
 		"one on an empty disk": {given(directory(1, 50), directory(2, 3)), "!Nothing|!is intact"},
 		"old copies of it":     {given(directory(1, 50), directory(2, 45), saved(60)), "!Nothing|!is intact"},
 		"the only member":      {given(directory(1, 50, among(1))), "Nothing|!other machine"},
-		"its last write":       {given(directory(1, 50, among(1), logs("/a"))), "Nothing|start etcd as usual|!ETCD_FORCE|!etcdutl"},
+		"its last write":       {given(directory(1, 50, among(1), logs("/a"))), "Nothing|start etcd as usual|!" + forces + "|!etcdutl"},
 		"that of a majority":   {given(directory(1, 50, logs("/a")), directory(2, 50)), "!Nothing|1 write after|: /a|is intact"},
-		"it adds a voter":      {given(directory(1, 50, among(1), appends(datadir.Write{Member: 2, IsVoter: true}))), "!Nothing|ETCD_FORCE"},
+		"it adds a voter":      {given(directory(1, 50, among(1), appends(datadir.Write{Member: 2, IsVoter: true}))), "!Nothing|" + forces},
 		"in another log":       {given(runs(1, 50), directory(2, 49, logs("/kept"), logs("/a b"))), `"/a b"|!/kept`},
 		"a log alone":          {given(saved(50), directory(2, 50, logs("/a"), committed, noDatabase)), "uses b.db|: /a"},
 		"in a learner's log":   {given(directory(3, 50, learner(3), logs("/a"), committed, logs("/b"))), "/a, /b|To keep 1"},
@@ -228,7 +245,7 @@ func TestPlanDescribesDataLoss(t *testing.T) {
 
 // --force-new-cluster is used only if it is known to be safe. A database records only the minor version of etcd.
 func TestPlanForcesNewClusterOnlyIfSafe(t *testing.T) {
-	const forced, restored = "ETCD_FORCE_NEW_CLUSTER|!etcdutl snapshot", "etcdutl snapshot restore|!ETCD_FORCE_NEW_CLUSTER"
+	const forced, restored = forces + "|!" + restores, restores + "|!" + forces
 	learns := func(s *cluster.Status) { s.IsLearner = true }
 	plans{
 		"running":         {given(runs(1, 50)), forced},
@@ -249,16 +266,16 @@ func TestPlanForcesNewClusterOnlyIfSafe(t *testing.T) {
 
 func TestRestoreOfOwnDatabaseRaisesRevision(t *testing.T) {
 	raises := func(r *Request) { r.RaiseTo, r.WithoutBump = 7000, "again --kubernetes=no" }
-	const raised = "--mark-compacted|last < 7000|again --kubernetes=no|!restart programs"
+	const raised = `"raise_to":7000|again --kubernetes=no|!restart programs`
 	plans{
 		"crashed":   {given(directory(1, 50, crashed), raises), raised},
 		"a learner": {given(directory(3, 50, learner(3)), raises), raised},
-		"declined":  {given(directory(1, 50, crashed)), "!mark-compacted|restart programs"},
+		"declined":  {given(directory(1, 50, crashed)), "!raise_to|restart programs"},
 		"forced":    {given(directory(1, 50), raises), "!etcdutl|restart programs"},
 	}.check(t)
 
-	steps := fmt.Sprint(Plan(given(directory(1, 50, crashed), raises)).Steps)
-	if beforeStop, _, _ := strings.Cut(steps, "systemctl stop"); !strings.Contains(beforeStop, "too old") {
+	steps := describe(Plan(given(directory(1, 50, crashed), raises)).Steps)
+	if beforeStop, _, stops := strings.Cut(steps, "stops etcd"); !stops || !strings.Contains(beforeStop, string(step.CheckEtcdutl)) {
 		t.Error("a member is stopped before etcdutl is checked")
 	}
 }
@@ -275,7 +292,7 @@ func TestPlanStepsUseCorrectAddressesAndPaths(t *testing.T) {
 		"new endpoints":    {given(directory(3, 50), endpoints("m1:2379", "new:2379")), "ctl --endpoints=new:2379 get|!ctl --endpoints=http://m3"},
 		"it answers":       {given(runs(1, 50)), "ctl get"},
 		"new members":      {given(directory(3, 50), moved), "update 3 --peer-urls=http://new:1|add m4|!add m1"},
-		"a new host":       {given(directory(3, 50), moved), "ctl --endpoints=http://new:2379,http://m3:2379 member update|read_back 30 etcd-monitor ctl --endpoints=http://new:2379,"},
+		"a new host":       {given(directory(3, 50), moved), `ctl --endpoints=http://new:2379,http://m3:2379 member update|"ctl":"etcd-monitor ctl --endpoints=http://new:2379,http://m3:2379","expected"`},
 		"a stale file":     {given(directory(3, 50), moved, endpoints("http://m1:2379", "http://m3:2379")), "ctl --endpoints=http://new:2379,http://m3:2379 get"},
 		"another new host": {given(directory(3, 50), moved, endpoints("http://m4:2379")), "ctl --endpoints=http://new:2379,http://m4:2379 get"},
 		"a new port too":   {given(directory(3, 50), moved, endpoints("http://new:7")), "ctl --endpoints=http://new:7 get"},
@@ -284,8 +301,8 @@ func TestPlanStepsUseCorrectAddressesAndPaths(t *testing.T) {
 		"not among them":   {given(directory(1, 50), moved), "refused|--initial-cluster"},
 		"a learner":        {given(directory(3, 50, learner(2))), "member remove 2|!member add m2"},
 		"a hostile name":   {given(directory(3, 50, hostile)), "add 'm1; reboot'"},
-		"a copy":           {given(directory(3, 50)), "cp -a -L /d3/member"},
-		"in its place":     {given(directory(3, 50), func(r *Request) { r.DataDir = "/d3" }), "!member.copying"},
+		"a copy":           {given(directory(3, 50)), `puts /d3 in place|"source":"/d3/member"`},
+		"in its place":     {given(directory(3, 50), func(r *Request) { r.Site.DataDir = "/d3" }), "!puts /d3 in place"},
 	}.check(t)
 }
 

@@ -10,7 +10,9 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/runner"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
@@ -30,17 +32,17 @@ func replayable(cuts bool) circumstance {
 }
 
 func TestPlanPrefersLogReplayToNewCluster(t *testing.T) {
-	const keeps = "Nothing|a.snap|--count-only|!ETCD_FORCE|!etcdutl|!member add"
+	const keeps = "Nothing|a.snap|Count the keys|!" + forces + "|!etcdutl|!member add"
 	whole, cut := replayable(false), replayable(true)
 	plans{
 		"a majority":         {given(directory(1, 50, logs("/a")), whole, directory(2, 50), whole), keeps + "|On m1|On m2|On m3, start"},
 		"beside one that is": {given(runs(1, 50), directory(2, 50), whole), keeps},
-		"a copy of the only": {given(directory(1, 50, among(1)), whole), keeps + "|member.copying"},
-		"a minority":         {given(saved(40), directory(1, 50), whole), "uses /d1|can come back|a.snap|ETCD_FORCE"},
+		"a copy of the only": {given(directory(1, 50, among(1)), whole), keeps + "|puts /d1 in place"},
+		"a minority":         {given(saved(40), directory(1, 50), whole), "uses /d1|can come back|a.snap|" + forces},
 		"old copies":         {given(saved(60), directory(1, 50), whole, directory(2, 50)), "uses b.db|!Nothing"},
-		"a log that is cut":  {given(directory(1, 50), cut, directory(2, 40)), "!Nothing|truncate|ETCD_FORCE"},
-		"the operator's":     {given(directory(1, 50), whole, directory(2, 50), use("/d1")), "a.snap|ETCD_FORCE"},
-		"merely stopped":     {given(directory(1, 50, among(1), crashed)), "as usual|diagnose|!etcdutl|!ETCD_FORCE"},
+		"a log that is cut":  {given(directory(1, 50), cut, directory(2, 40)), "!Nothing|cut the log off|" + forces},
+		"the operator's":     {given(directory(1, 50), whole, directory(2, 50), use("/d1")), "a.snap|" + forces},
+		"merely stopped":     {given(directory(1, 50, among(1), crashed)), "as usual|diagnose|!etcdutl|!" + forces},
 	}.check(t)
 }
 
@@ -173,14 +175,17 @@ func (d damage) repair(t *testing.T, c *etcdtest.Cluster) {
 		return
 	}
 
-	plan := Plan(given(func(r *Request) { r.Files, r.DataDir = files.Sources, m.DataDir() }))
-	script := "ctl() { :; }\n"
-	for _, step := range plan.SiteSteps {
-		for _, command := range step.Commands {
-			script += command + "\n"
+	plan := Plan(given(func(r *Request) { r.Files, r.Site = files.Sources, platform.Site{DataDir: m.DataDir(), PlanID: "1"} }))
+	runSteps := func() {
+		t.Helper()
+		for _, entry := range plan.Steps {
+			if s := entry.Step; s != nil && s.Do != step.Run && s.Do != step.Verify { // Those need a running cluster.
+				etcdtest.OK(t, runner.Run(ctx, *s, runner.Options{Stdout: t.Output(), Stderr: t.Output()}))
+			}
 		}
 	}
-	etcdtest.OK(t, shell("set -e\n"+script))
+
+	runSteps() // The platform is unknown, so they leave it to the test to start etcd.
 	if d.forced {
 		etcdtest.OK(t, m.RestartForceNewCluster(ctx))
 	} else {
@@ -189,9 +194,9 @@ func (d damage) repair(t *testing.T, c *etcdtest.Cluster) {
 	has(60 - d.lost)
 
 	put(60, 61)
-	etcdtest.OK(t, shell(script))
+	runSteps()
 	etcdtest.OK(t, m.Stop(ctx))
-	etcdtest.OK(t, shell(script))
+	runSteps()
 	etcdtest.OK(t, m.Restart(ctx))
 	has(61 - d.lost)
 }

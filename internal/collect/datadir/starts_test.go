@@ -18,6 +18,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/buildtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
@@ -253,8 +254,12 @@ func (s *specimen) inspect() host.Stored {
 }
 
 func (s *specimen) repair(d damage, replay *step.Replay) {
-	script := replay.Repair(platform.Site{DataDir: s.DataDir()})[0]
-	if out, err := suite.Command(s.t, "sh", "-c", script).CombinedOutput(); err != nil {
+	repair := platform.Site{DataDir: s.DataDir()}.Step(step.Repair) // On an unknown platform, it leaves the start to the test.
+	repair.Replay = replay
+
+	cmd := suite.Command(s.t, "sh", "-c", repair.Call())
+	cmd.Env = append(cmd.Environ(), "PATH="+filepath.Dir(buildtest.Program(s.t, buildtest.Exporter)))
+	if out, err := cmd.CombinedOutput(); err != nil {
 		s.t.Fatalf("%s: %v: %s", d.name, err, out)
 	}
 

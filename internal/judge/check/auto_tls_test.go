@@ -12,6 +12,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	. "github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/steptest"
 )
 
 func TestAutoTLSIsRenewedInDirectoryOfItsMember(t *testing.T) {
@@ -23,14 +24,16 @@ func TestAutoTLSIsRenewedInDirectoryOfItsMember(t *testing.T) {
 		})
 	}
 
-	for member, want := range map[string]string{"m2": "/data/m2/fixtures", "m3": "DATA_DIR/fixtures"} {
+	for member, want := range map[string]string{"m2": "/data/m2", "m3": "DATA_DIR"} {
 		view := ThreeHealthy().WithCertificates(cluster.Certificate{
 			Kind: "peer", Endpoint: "http://" + member + ":2380", Subject: "O=etcd", SelfSigned: true, NotAfter: Now.Add(time.Hour),
 		}).CheckedView()
 		situation := check.Situation{Host: here, Config: config.Cluster{Site: here.Members[0].Site}}
 
 		plan := fmt.Sprint(check.Plan(check.Advise(view.Health.Findings, situation)))
-		if !strings.Contains(plan, want) || strings.Contains(plan, "/data/m1") || strings.Contains(plan, "etcd@m1") {
+		steps := steptest.In(t, plan)
+		isRenewed := len(steps) == 1 && steps[0].Site.DataDir == want && steps[0].File == "fixtures/peer/cert.pem"
+		if !isRenewed || strings.Contains(plan, "/data/m1") || strings.Contains(plan, "etcd@m1") {
 			t.Errorf("%s: got %s", member, plan)
 		}
 	}

@@ -116,7 +116,7 @@ var dataCases = hostCases{
 		{name: "the others have a quorum", given: all(damagedDatabase, othersGoOn), finds: critical, says: "member replace"},
 		{name: "read while a hidden process writes", given: all(damagedDatabase, answersUnseen)},
 		{name: "the replay would panic", given: all(damagedDatabase, legacyReplay, release("3.7.3")), finds: critical, says: "not with etcd 3.7.3"},
-		{name: "the replay works", given: all(damagedDatabase, legacyReplay, release("3.7.4")), finds: critical, says: "before-replay"},
+		{name: "the replay works", given: all(damagedDatabase, legacyReplay, release("3.7.4")), finds: critical, says: `"do":"repair"`},
 	},
 	check.CorruptWAL: {
 		{name: "damaged", given: damagedLog, finds: critical, says: "a checksum is wrong"},

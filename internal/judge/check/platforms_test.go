@@ -47,9 +47,9 @@ var forbidden = []struct {
 	{
 		"uses a unit that does not exist",
 		slices.Concat(managed, []platform.Name{platform.Kubeadm, platform.StaticPod, platform.MicroK8s, platform.Pod, platform.Compose}),
-		regexp.MustCompile(`(systemctl [a-z -]+|journalctl -u) etcd\b`),
+		regexp.MustCompile(`(systemctl [a-z -]+|journalctl -u) etcd\b|"unit":"etcd"`),
 	},
-	{"needs a shell", []platform.Name{platform.Talos}, regexp.MustCompile(`(?m)^\s*(rm|etcdutl|systemctl) `)},
+	{"needs a shell", []platform.Name{platform.Talos}, regexp.MustCompile(`(?m)^\s*(rm|etcdutl|systemctl) |"do":"(repair|discard|defragment|renew)"`)},
 	{"names the data of another etcd", []platform.Name{platform.KOps, platform.Pod, platform.Compose}, regexp.MustCompile(`/var/lib/etcd`)},
 	{"names a path in a container", nil, regexp.MustCompile(containerRoot)},
 }
@@ -98,7 +98,7 @@ var (
 	namedMachine = regexp.MustCompile(`(?:^|[.)] )(?:Then, o|O)n ([^:,.]+)[:,]`)
 	// These commands need a working control plane, which the machine of a broken member lacks.
 	ofWorkingMachine = regexp.MustCompile(`\b(kubectl|k0s etcd|k0s token|rke|talosctl) `)
-	ofMembersMachine = regexp.MustCompile(`\b(systemctl|crictl|docker|journalctl|dmesg|df|iostat|vmstat|nft|etcdutl|mv|rm) `)
+	ofMembersMachine = regexp.MustCompile(`\b(systemctl|crictl|docker|journalctl|dmesg|df|iostat|vmstat|nft|etcdutl|mv|rm) |"do":"(replace-server|repair|discard|defragment|renew|stop|start)"`)
 )
 
 // Every output prints the commands of a step together, and people paste them together.
@@ -112,7 +112,7 @@ func TestNoStepHasTheCommandsOfTwoMachines(t *testing.T) {
 				commands := strings.Join(step.Commands, "\n")
 				namesSeveral := commands != "" && len(namedMachine.FindAllString(step.Text, -1)) > 1
 				needsSeveral := ofWorkingMachine.MatchString(commands) && ofMembersMachine.MatchString(commands)
-				if namesSeveral || needsSeveral || len(step.Parts) > 0 {
+				if namesSeveral || needsSeveral {
 					mixed[c.ID] = step
 				}
 			}

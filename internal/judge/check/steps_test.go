@@ -71,7 +71,7 @@ func TestPlanListsStepsOnceAndInOrder(t *testing.T) {
 			ThreeHealthy().WithCertificates(
 				cluster.Certificate{Kind: "peer", Endpoint: "http://m2:2380", Subject: "O=etcd", SelfSigned: true, NotAfter: Now.Add(time.Hour)},
 				cluster.Certificate{Kind: "client", File: "own.crt", NotAfter: Now.Add(2 * time.Hour)}),
-			[]string{"On the host of m2", "/var/lib/etcd/fixtures/peer/cert.pem", "-in own.crt"},
+			[]string{"On the host of m2", `"data_dir":"/var/lib/etcd"`, `"file":"fixtures/peer/cert.pem"`, "-in own.crt"},
 			"the same way it was issued",
 		},
 		"several members are slow": {

@@ -103,6 +103,7 @@ func (k *controlPlane) restores(t *testing.T) {
 	etcdtest.OK(t, buildtest.Compile(t.Context(), "go.etcd.io/etcd/etcdutl/v3", k.file("etcdutl")))
 	// All that crictl is asked here is whether etcd runs.
 	there("mv " + k.file("etcdutl") + " . && printf '#!/bin/sh\npgrep -x etcd' >crictl && chmod +x crictl")
+	there("ln -sf " + monitor + " etcd-monitor") // Each step calls it.
 	there("PATH=/srv:$PATH\n" + strings.ReplaceAll(script, "/root", "/srv"))
 	etcdtest.Eventually(t, 3*startLimit, "the API server has the data of the backup", func() bool {
 		list, err := k.run(t, "", "kubectl", "get", "configmaps", "--output=name")

@@ -5,12 +5,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
 func TestRestoreCommandsQuoteMembersAndPaths(t *testing.T) {
 	r := Restore{
-		File: "/backup/a b.db", Token: "t1", DataDir: "/var/lib/etcd",
+		File: "/backup/a b.db", Token: "t1", Site: platform.Site{DataDir: "/var/lib/etcd"},
 		Members: []backup.Member{{Name: "m1", PeerURLs: []string{"https://a:2380", "https://[::1]:2380"}}, {Name: "it's; rm", PeerURLs: []string{"https://b:2380"}}},
 	}
 	got, err := r.Commands()
