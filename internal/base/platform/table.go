@@ -120,7 +120,7 @@ var table = []Platform{
 	{
 		Name: Pod, Title: "a pod", DataDir: DefaultDataDir, signature: lazyregexp.New(`^https?://[^/]+\.svc(\.[a-z.]+)?:\d+$`),
 		Status: []string{"kubectl describe pod POD"}, Log: []string{"kubectl logs POD -c etcd | etcd-monitor explain"},
-		Stop:  []string{"# Stop its pod, and run the commands in another one that mounts its volume. Do not touch the etcd of the node."},
+		Stop:  []string{"# Stop its pod, and run the step in another one that has etcd-monitor and mounts its volume. Do not touch the etcd of the node."},
 		Start: []string{"# Start its pod."}, Configure: "Flags are in the StatefulSet, or in the object of the operator or chart that writes it.",
 	},
 	{

@@ -27,7 +27,7 @@ type command struct {
 	formats       []string // supported --write-out formats besides simple and json
 	hasTimeout    bool     // honours --command-timeout
 	printsMembers bool     // prints a member list as etcdctl does, so --hex has an effect
-	offline       bool     // only reads a backup and does not connect to etcd
+	offline       bool     // does not connect to the etcd that the flags name
 	printsScript  bool     // prints shell commands, so warnings must be shell comments
 }
 

@@ -17,6 +17,7 @@ func (t *target) noEffectRules(c *command) []cli.NoEffectRule {
 	withMembers := commandNamesWhere(func(c command) bool { return c.printsMembers })
 
 	return []cli.NoEffectRule{
+		{When: c.name == "step", Flags: "* !after !dry-run !reads !script !yes", Why: "a step has the settings of its plan"},
 		{When: true, Flags: "debug keepalive-time keepalive-timeout max-recv-bytes max-request-bytes", Why: "only etcdctl commands use it"},
 		unusedConnectionFlags(c.offline),
 		{When: !c.hasTimeout, Flags: "command-timeout", Why: "among etcd-monitor's own commands, only " + strings.Join(withTimeout, " and ") + " use it"},

@@ -26,7 +26,8 @@ type dataDirFlag struct {
 
 func addDataDirFlag(cmd *kingpin.CmdClause, name, help string) *dataDirFlag {
 	f := &dataDirFlag{name: "--" + name}
-	cmd.Flag(name, help+" Without this flag, each step uses the one that etcd's settings name on its machine.").
+	cmd.Flag(name, help+" Without this flag, each step uses the one that etcd's settings name on its machine. "+
+		"The default applies where they name none, and in plain etcdutl commands.").
 		Default(defaultDataDir).IsSetByUser(&f.given).StringVar(&f.typed)
 	return f
 }

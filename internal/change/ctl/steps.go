@@ -175,8 +175,12 @@ func (p printedPlan) preparation() string {
 		addresses = "the URLs that it listens on and advertises"
 	}
 
-	return shellComment(p.site.Caveat() + "\nIf a member has a new address, first update its certificates and " + addresses + ". " +
-		"If it has a separate WAL directory, first stop it, move that to member/wal, and remove the setting.")
+	text := p.site.Caveat() + "\nIf a member has a new address, first update its certificates and " + addresses + ". " +
+		"If it has a separate WAL directory, first stop it, move that to member/wal, and remove the setting."
+	if p.site.Name == platform.Compose {
+		text += "\nAppend SERVICE=NAME to each step, with the name of etcd's service on that machine."
+	}
+	return shellComment(text)
 }
 
 // newPlanID returns a timestamp that distinguishes this plan from plans printed earlier.

@@ -96,7 +96,10 @@ func (d *disaster) plan() string {
 	// A replay in place needs the old machines, which the story may have lost.
 	plan := d.Machine(1).Run(forAll(command))
 	if use := regexp.MustCompile(`again with( --use=.*)`).FindStringSubmatch(plan); use != nil {
-		return d.Machine(1).Run(forAll(command + use[1]))
+		plan = d.Machine(1).Run(forAll(command + use[1]))
+	}
+	if strings.Contains(plan, "Append SERVICE=NAME to each step") {
+		plan = regexp.MustCompile(`(?m)^etcd-monitor ctl step .*`).ReplaceAllString(plan, "$0 SERVICE=etcd")
 	}
 	return plan
 }
