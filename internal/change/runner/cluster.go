@@ -49,7 +49,7 @@ func (r *run) join() error {
 		return alreadyDone(r.Member.Name + " is a voting member of the new cluster.")
 	}
 
-	r.willRun(r.Commands...)
+	r.willChangeMembers()
 	return nil
 }
 
@@ -65,6 +65,6 @@ func (r *run) removeLearner() error {
 		return outcome("The step has succeeded: the member list does not have " + r.Member.Name + ".")
 	}
 
-	r.willRun(r.Commands...)
+	r.willChangeMembers()
 	return nil
 }

@@ -21,22 +21,29 @@ import (
 // stays, with its owner, because it may be a mount point.
 func (r *run) willMoveAside(bytes int64) {
 	member := r.dir + "/member"
-	what := "move " + member + " aside, to " + r.dir + ".old.XXXX"
-	if bytes == 0 && !exists(member) {
-		what = ""
-	}
-
 	r.room.release(filepath.Dir(r.dir), usedBytes(r.dir+".old.part"))
 	r.room.release(r.dir, usedBytes(member+".copied-aside"))
 	r.room.move(r.dir, bytes)
-	r.will(what, func() error { return moveAside(r.ctx, member, r.dir+".old") })
+	r.willSetAside(member, r.dir+".old", bytes > 0)
+}
+
+// willSetAside queues the move of a path into a new directory whose name begins with prefix. It does not mention a path
+// that is missing, unless an earlier change will create it.
+func (r *run) willSetAside(path, prefix string, isExpected bool) {
+	into, what := freeName(prefix), ""
+	if isExpected || exists(path) {
+		what = "move " + path + " aside, into " + into
+	}
+	r.will(what, func() error { return moveAside(r.ctx, path, into) })
 }
 
 // willKeepCopy queues a copy of dir, which takes the given bytes by then, beside the data directory.
 func (r *run) willKeepCopy(dir, suffix string, bytes int64) {
 	prefix := r.dir + suffix
 	r.room.take(filepath.Dir(r.dir), bytes-usedBytes(prefix+".part"))
-	r.will("keep a copy of "+dir+" in "+prefix+".XXXX", func() error { return copyAside(r.ctx, dir, prefix, os.Stat) })
+
+	into := freeName(prefix)
+	r.will("keep a copy of "+dir+" in "+into, func() error { return copyAside(r.ctx, dir, into, os.Stat) })
 }
 
 // requireNoExternalWAL fails if the member has a log outside its data directory, which etcd would replay onto other data.

@@ -221,21 +221,21 @@ func copyContent(from, to string) error {
 	return create(to, f, 0o600)
 }
 
-// copyAside copies a path into a new directory whose name begins with prefix.
-func copyAside(ctx context.Context, path, prefix string, stat func(string) (fs.FileInfo, error)) error {
-	draft := prefix + ".part"
+// copyAside copies a path into a new directory, whose name comes from [freeName].
+func copyAside(ctx context.Context, path, into string, stat func(string) (fs.FileInfo, error)) error {
+	draft := strings.TrimSuffix(into, filepath.Ext(into)) + ".part"
 	defer func() { _ = os.RemoveAll(draft) }() // It is gone unless something has failed.
 
 	return first(
 		func() error { return os.RemoveAll(draft) },
 		func() error { return os.Mkdir(draft, 0o700) },
 		func() error { return copyTree(ctx, path, filepath.Join(draft, filepath.Base(path)), stat) },
-		func() error { return rename(draft, freeName(prefix)) })
+		func() error { return rename(draft, into) })
 }
 
-// moveAside moves a path, if it exists, into a new directory whose name begins with prefix. If that is on another
+// moveAside moves a path, if it exists, into a new directory, whose name comes from [freeName]. If that is on another
 // disk, the original loses its name only when the copy is complete, and is removed only after that.
-func moveAside(ctx context.Context, path, prefix string) error {
+func moveAside(ctx context.Context, path, into string) error {
 	copied := path + ".copied-aside"
 	if err := os.RemoveAll(copied); err != nil {
 		return err
@@ -244,7 +244,6 @@ func moveAside(ctx context.Context, path, prefix string) error {
 		return nil
 	}
 
-	into := freeName(prefix)
 	if err := os.Mkdir(into, 0o700); err != nil {
 		return err
 	}
@@ -255,7 +254,7 @@ func moveAside(ctx context.Context, path, prefix string) error {
 	}
 
 	return first(
-		func() error { return copyAside(ctx, path, prefix, os.Lstat) },
+		func() error { return copyAside(ctx, path, into, os.Lstat) },
 		func() error { return rename(path, copied) },
 		func() error { return os.RemoveAll(copied) })
 }

@@ -157,6 +157,11 @@ func TestEarlierCopyOfTheSurvivorNeedsConfirmation(t *testing.T) {
 func TestStepsUseTheDirectoryThatEtcdWillUse(t *testing.T) {
 	const planned = "m1.etcd"
 	wrapped := func(m *host.Member) { m.Settings.Presumed = true }
+	runIn := func(m *machine, dir string) {
+		m.etcdDir, m.standings[2] = m.path(dir), look.Standing{ID: 2}
+		m.is(2)
+		m.start()
+	}
 
 	for name, c := range map[string]struct {
 		planned  string
@@ -190,6 +195,13 @@ func TestStepsUseTheDirectoryThatEtcdWillUse(t *testing.T) {
 			m.define("etcd", "real", 2)
 			m.writeData("real", 2)
 		}},
+		"a leftover unit that the plan names": {want: "real", unit: "etcd3", setUp: func(m *machine) {
+			m.define("etcd", "old", 2).Wanted = false
+			m.define("etcd3", "real", 2).Process = &host.Process{}
+			m.writeData("real", 2)
+		}},
+		"a process beside an idle unit": {want: "real", setUp: func(m *machine) { m.define("etcd", "old", 2); runIn(m, "real") }},
+		"given, beside an idle unit":    {given: true, want: planned, setUp: func(m *machine) { m.define("etcd", "old", 2); runIn(m, planned) }},
 		"another cluster's unit": {
 			setUp: func(m *machine) { m.define("etcd", "m2.etcd", 9); m.writeData("m2.etcd", 9) }, want: "m2.etcd", refusal: "may be another cluster's",
 		},
@@ -204,7 +216,7 @@ func TestStepsUseTheDirectoryThatEtcdWillUse(t *testing.T) {
 			m.writeData("copy", 2)
 			m.writeData(planned, 2)
 		}, want: planned},
-		"only a process":           {setUp: func(m *machine) { m.etcdDir = m.path("real"); m.is(2); m.start() }, want: "real", onlyOwn: true},
+		"only a process":           {setUp: func(m *machine) { runIn(m, "real") }, want: "real"},
 		"its name":                 {setUp: func(m *machine) { m.writeData("m2.etcd", 2) }, want: "m2.etcd"},
 		"its name, and no data":    {setUp: func(*machine) {}, want: "m2.etcd", onlyOwn: true},
 		"a namesake":               {setUp: func(m *machine) { m.writeData("m2.etcd", 9) }, want: "m2.etcd", refusal: "may be another cluster's", onlyOwn: true},
@@ -267,6 +279,19 @@ func TestStepsUseTheDirectoryThatEtcdWillUse(t *testing.T) {
 	}
 }
 
+// The package has installed a unit, but the operator runs etcd in another way.
+func TestRestoreByHandIgnoresAnUnusedUnit(t *testing.T) {
+	onMachine(t, "", func(m *machine) {
+		m.define("etcd", "unused", 2).Wanted = false
+		m.is(2)
+
+		plan := m.restore()
+		if m.do(plan.prepare[2], plan.swap, plan.start); ownerOfData(m.etcdDir) != restoredID || exists(m.path("unused")) {
+			m.t.Error(m.state())
+		}
+	})
+}
+
 // A backup is tried out beside the cluster that it came from, whose member has the same name.
 func TestRestoreAtAnotherAddressSparesTheOriginal(t *testing.T) {
 	onMachine(t, "", func(m *machine) {
@@ -288,6 +313,7 @@ func TestRestoreAtAnotherAddressSparesTheOriginal(t *testing.T) {
 func TestStartNeedsTheRestoredDataWhereEtcdLooks(t *testing.T) {
 	move := func(m *machine) { must(m.t, os.Rename(m.etcdDir, m.path("new"))) }
 	point := func(m *machine) { m.defined = nil; m.define("etcd", "new", 2) }
+	hide := func(m *machine) { m.defined = nil } // as a parked manifest is
 
 	for name, c := range map[string]struct {
 		changes []func(*machine)
@@ -295,6 +321,7 @@ func TestStartNeedsTheRestoredDataWhereEtcdLooks(t *testing.T) {
 	}{
 		"moved, with its setting": {changes: []func(*machine){move, point}},
 		"only moved":              {changes: []func(*machine){move}, refusal: "would start without any"},
+		"moved, and now hidden":   {changes: []func(*machine){move, hide}, refusal: "would start without any"},
 		"only the setting":        {changes: []func(*machine){point}, refusal: "DATA_DIR_IS_RIGHT="},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -327,6 +354,7 @@ func TestStepsStopNoMemberOfAWorkingMajority(t *testing.T) {
 	led := func(id int) look.Standing { return look.Standing{ID: cluster.ID(id), HasLeader: true} }
 
 	withPeer := func(m *machine) step.Step { s := m.empty(); s.Quorum.Peers = []string{clientURL(9)}; return s }
+	alsoAsPeer := func(m *machine) step.Step { s := m.force(); s.Quorum.Peers = []string{clientURL(2)}; return s }
 	remote := func(m *machine) step.Step {
 		s := m.part(1)
 		s.Quorum.Idle, s.Needs, s.Commands, s.Attempts = 2, nil, []string{"replace all"}, nil
@@ -357,6 +385,7 @@ func TestStepsStopNoMemberOfAWorkingMajority(t *testing.T) {
 		"its unit runs on other data": {step: (*machine).empty, member: 2, answers: map[string]string{"systemctl show -p ActiveState etcd": "ActiveState=active"}, want: asks},
 		"the survivor is stopped":     {step: (*machine).force, member: 1, want: goesOn},
 		"a second cluster":            {step: (*machine).force, member: 1, said: standings{2: led(2)}, want: refuses},
+		"it is in the settings too":   {step: alsoAsPeer, member: 1, said: standings{2: led(2)}, want: refuses},
 		"a second cluster of k3s":     {on: platform.K3s, step: ownReset, member: 1, said: standings{2: led(2)}, want: refuses},
 		"k3s rejoins the survivor":    {on: platform.K3s, step: part(3), member: 2, said: standings{1: led(1)}, want: goesOn},
 
@@ -414,6 +443,10 @@ func TestStepsCheckBeforeTheyStopEtcd(t *testing.T) {
 			m.define("etcd", m.etcdDir, 1).Site.WALDir = m.path("wal")
 			m.write("wal/"+firstLog, "")
 		}},
+		"a separate log, by diagnose": {refusal: "move its --wal-dir", spoil: func(m *machine) {
+			m.define("etcd", m.etcdDir, 1).Site.WALDir = m.path("wal")
+			must(m.t, os.Rename(m.etcdDir+"/member/wal", m.path("wal")))
+		}, step: func(m *machine) step.Step { s := m.site.Step(step.Discard); s.Member.IDs = oldIDs; return s }},
 		"the flag in the unit": {step: (*machine).force, refusal: "remove --force-new-cluster", spoil: func(m *machine) {
 			m.define("etcd", m.etcdDir, 1).Settings = host.NewSettings([]host.Word{{Text: "--force-new-cluster=false"}}, nil)
 		}},
@@ -502,8 +535,10 @@ func TestDiscardLeavesDataThatTheReportHasNotSeen(t *testing.T) {
 				}
 
 				m.broken = "ctl" // The others have no quorum.
-				if r := m.try(s); r.ok || ownerOfData(m.etcdDir) != step.ID(c.data) {
-					m.t.Fatal(r)
+				for _, m.options.DryRun = range []bool{true, false} {
+					if r := m.try(s); r.ok || ownerOfData(m.etcdDir) != step.ID(c.data) {
+						m.t.Fatal(r)
+					}
 				}
 				m.broken = ""
 				if m.do(s); exists(m.etcdDir+"/member") || m.ran[len(m.ran)-1] != "ctl member replace m2 m2" {

@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -53,6 +54,8 @@ type machine struct {
 	answers   map[string]string     // what programs print, by their command
 	broken    string                // the beginning of the commands that fail
 
+	// turn orders the kubelet's changes before what a step or a test sees of the machine afterwards.
+	turn     sync.Mutex
 	database *os.File // locked while etcd runs
 	forced   int      // the number of starts with --force-new-cluster
 	ran      []string
@@ -74,7 +77,7 @@ func onMachine(t *testing.T, name platform.Name, test func(*machine)) {
 		m.options.Values = map[string]string{"SERVICE": "etcd"}
 		m.write("b.db", "backup")
 		must(t, os.MkdirAll(m.etcdDir, 0o700))
-		t.Cleanup(m.stop)
+		t.Cleanup(func() { defer m.takeTurn()(); m.stop() })
 
 		if platform.IsStaticPod(m.site) {
 			m.site.Manifest = root + "/manifests/etcd.yaml"
@@ -168,6 +171,7 @@ func (m *machine) define(unit, dir string, member int) *host.Member {
 
 // state lists the machine's files with their contents.
 func (m *machine) state() (state string) {
+	defer m.takeTurn()()
 	must(m.t, filepath.WalkDir(m.root, func(name string, _ fs.DirEntry, err error) error {
 		state += fmt.Sprintf("%s %.4x\n", strings.TrimPrefix(name, m.root), sha256.Sum256([]byte(m.read(name))))
 		return err
@@ -220,6 +224,11 @@ func (m *machine) boot() {
 	m.start()
 }
 
+func (m *machine) takeTurn() (end func()) {
+	m.turn.Lock()
+	return m.turn.Unlock
+}
+
 // kubelet acts between the runner's polls, which never coincide with its own, so the two share no moment.
 func (m *machine) kubelet(ctx context.Context) {
 	running := ""
@@ -231,6 +240,7 @@ func (m *machine) kubelet(ctx context.Context) {
 		}
 
 		synctest.Wait()
+		end := m.takeTurn()
 		if manifest := m.read(m.site.Manifest); manifest != running || (manifest == "") != (m.database == nil) {
 			if running != "" || manifest == "" {
 				m.stop()
@@ -239,12 +249,14 @@ func (m *machine) kubelet(ctx context.Context) {
 				m.start()
 			}
 		}
+		end()
 	}
 }
 
 func (m *machine) has(name string) bool { return m.broken != name }
 
 func (m *machine) output(_ context.Context, words []string) (string, error) {
+	defer m.takeTurn()()
 	command := strings.Join(words, " ")
 	switch {
 	case m.answers[command] != "":
@@ -260,6 +272,7 @@ func (m *machine) output(_ context.Context, words []string) (string, error) {
 }
 
 func (m *machine) run(_ context.Context, words []string, _ ...*os.File) error {
+	defer m.takeTurn()()
 	command := strings.Join(words, " ")
 	m.ran = append(m.ran, command)
 
@@ -296,6 +309,7 @@ func (m *machine) newRun(s step.Step, out *strings.Builder) *run {
 	return &run{ctx: m.t.Context(), Step: s, Options: o, system: system{
 		look: func(context.Context) *host.Host { return here }, programs: m, dropIns: m.path("run"),
 		openData: func() []local.OpenData {
+			defer m.takeTurn()()
 			if m.database == nil {
 				return nil
 			}
@@ -305,6 +319,7 @@ func (m *machine) newRun(s step.Step, out *strings.Builder) *run {
 			return map[string][]netip.Addr{"own-name": {netip.MustParseAddr("127.0.1.1")}}[name]
 		},
 		ask: func(_ context.Context, _ config.TLS, url string) cluster.Opt[look.Standing] {
+			defer m.takeTurn()()
 			for n, standing := range m.standings {
 				if url == clientURL(n) {
 					return cluster.Known(standing)

@@ -13,7 +13,7 @@ import (
 
 // discard moves a member's data aside. Its commands, if it has any, then add the member to the cluster again.
 func (r *run) discard() error {
-	if err := first(r.claim, r.requireDiscardable, r.requireNoExternalWAL); err != nil {
+	if err := first(r.claim, r.requireNoExternalWAL, r.requireDiscardable); err != nil {
 		return err
 	}
 	if r.WasStopped { // A running etcd would mean the wrong host, or a member that has been replaced since.
@@ -25,9 +25,15 @@ func (r *run) discard() error {
 		})
 	}
 
+	// A dry run of the commands fails unless the other members have a quorum. It may also fail while the member runs.
+	isStopped := r.isStopped()
 	r.willFreeData()
-	for _, command := range r.Commands { // A dry run fails unless the other members have a quorum.
-		r.willRun(command + " --dry-run")
+	for _, command := range r.Commands {
+		if isStopped {
+			r.rehearse(command)
+		} else {
+			r.willRun(command + " --dry-run")
+		}
 	}
 	r.willMoveAside(usedBytes(r.dir + "/member"))
 	r.willRun(r.Commands...)

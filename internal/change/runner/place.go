@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -60,19 +61,20 @@ func (r *run) findEtcd() (best *host.Member) {
 		return nil
 	}
 
+	isOneRunning := slices.ContainsFunc(r.host.Members, func(m *host.Member) bool { return m.Process != nil && r.isOwn(m) })
 	highest := 0
 	for _, m := range r.host.Members {
 		if m.Foreign || m.Definition == "" {
 			continue
 		}
 
-		rank := 0
+		rank, isLive := 0, m.Wanted || m.Process != nil
 		switch isOwn, isNamed := r.isOwn(m), r.isNamedByPlan(m); {
-		case isOwn && isNamed:
+		case isOwn && isNamed && (isLive || !isOneRunning):
 			rank = 5
 		case isOwn && m.Site.DataDir != "" && local.SameDirectory(m.Site.DataDir, r.Site.DataDir):
 			rank = 4
-		case isOwn && (m.Wanted || m.Process != nil):
+		case isOwn && isLive:
 			rank = 3
 		case isNamed:
 			rank = 2
@@ -86,10 +88,13 @@ func (r *run) findEtcd() (best *host.Member) {
 	return best
 }
 
-// isNamedByPlan reports whether the plan's commands stop and start m.
+// isNamedByPlan reports whether the plan's commands stop and start m, or an earlier step has chosen it.
 func (r *run) isNamedByPlan(m *host.Member) bool {
-	its := m.Site.Step("").Site
-	return (its.Unit != "" && its.Unit == r.Site.Unit) || (its.Manifest != "" && its.Manifest == r.Site.Manifest)
+	its, named := m.Site.Step("").Site, r.Site
+	if r.record.Stage > untouched {
+		named = r.record.Site
+	}
+	return (its.Unit != "" && its.Unit == named.Unit) || (its.Manifest != "" && its.Manifest == named.Manifest)
 }
 
 // isOwn reports whether m has the peer URL or the data of a member that the step is for. A name proves nothing,
@@ -136,29 +141,54 @@ func (r *run) adopt(found platform.Site) {
 
 // findEtcdDir finds the directory of etcd's next start: in its settings, or else by a process that has its data open.
 func (r *run) findEtcdDir() {
-	if m := r.etcd; m != nil && m.Site.DataDir != "" && !m.Settings.Presumed {
-		r.etcdDir, r.evidence = m.Site.DataDir, "its settings ("+m.Definition+")"
-		if setting, isSet := m.Settings.Lookup("data-dir"); isSet {
-			r.evidence = setting.String()
-		}
+	m := r.etcd
+	if m == nil || m.Site.DataDir == "" || m.Settings.Presumed {
+		r.findOpenDir(r.Site.DataDir)
 		return
 	}
 
-	// The processes of several members do not show which of them is meant. Nor do they on another member's machine.
+	// A package installs a unit even where etcd is run in another way.
+	if m.Process == nil && !r.isInUse(m.Site.DataDir) {
+		if r.findOpenDir(m.Site.DataDir); r.etcdDir != "" || r.isLeftover(m) {
+			return
+		}
+	}
+
+	r.etcdDir, r.evidence = m.Site.DataDir, "its settings ("+m.Definition+")"
+	if setting, isSet := m.Settings.Lookup("data-dir"); isSet {
+		r.evidence = setting.String()
+	}
+}
+
+// isLeftover reports whether nothing will start an idle definition, and the member's data is known to be elsewhere.
+func (r *run) isLeftover(m *host.Member) bool {
+	isElsewhere := r.record.Stage > untouched || (r.holdsOwnData(r.Site.DataDir) && !r.holdsOwnData(m.Site.DataDir))
+	return isElsewhere && !m.Wanted && r.site.StartByHand() != ""
+}
+
+// findOpenDir finds the directory of the process that has the member's data open. likely is the choice without one.
+func (r *run) findOpenDir(likely string) {
+	const evidence = "the files that it has open"
+
 	planned := r.Site.DataDir
-	isOthers := slices.Contains(step.IDs(r.Machines.Others...), ownerOfData(planned))
-	if len(r.Machines.Own) != 1 || isOthers || (r.holdsOwnData(planned) && r.isInUse(planned)) {
+	if r.holdsOwnData(planned) && r.isInUse(planned) {
+		r.etcdDir, r.evidence = planned, evidence
 		return
 	}
-	for _, open := range r.openData() {
-		if !open.IsDatabase || !slices.Contains(r.stayingIDs(), ownerOfData(open.FromHere)) {
-			continue
-		}
 
-		r.etcdDir, r.evidence = open.Dir, "the files that it has open"
-		if r.inContainer = !isSameFile(open.FromHere, open.Dir); r.inContainer {
-			r.etcdDir += " of its container"
-		}
+	// A host may run several members, so a process counts only if nothing points to another one.
+	isOthers := slices.Contains(step.IDs(r.Machines.Others...), ownerOfData(planned))
+	isOneOfSeveral := len(r.Machines.Own) > 1 && (r.Site.DataDirIsGiven || r.holdsOwnData(likely))
+	own := lists.Filter(r.openData(), func(open local.OpenData) bool {
+		return open.IsDatabase && slices.Contains(r.stayingIDs(), ownerOfData(open.FromHere))
+	})
+	if isOthers || isOneOfSeveral || len(own) == 0 || slices.ContainsFunc(own, func(o local.OpenData) bool { return o.Dir != own[0].Dir }) {
+		return
+	}
+
+	r.etcdDir, r.evidence = own[0].Dir, evidence
+	if r.inContainer = !isSameFile(own[0].FromHere, own[0].Dir); r.inContainer {
+		r.etcdDir += " of its container"
 	}
 }
 

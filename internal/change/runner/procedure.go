@@ -82,7 +82,7 @@ func (r *run) queueNeeds() {
 			r.room.take(r.dir, r.Bytes+restoreOverhead)
 		case step.RoomHere:
 			r.room.take(".", r.Bytes)
-			r.will("", func() error { return moveAside(r.ctx, downloaded, downloaded+".old") })
+			r.willSetAside(downloaded, downloaded+".old", false)
 		case step.IntactCopy:
 			r.check(r.requireIntactCopy)
 		default:
@@ -199,10 +199,7 @@ func (r *run) rejoin() error {
 	return nil
 }
 
-func (r *run) willMoveServerDB() {
-	db := r.serverDB()
-	r.will("move "+db+" aside, to "+db+".old.XXXX", func() error { return moveAside(r.ctx, db, db+".old") })
-}
+func (r *run) willMoveServerDB() { r.willSetAside(r.serverDB(), r.serverDB()+".old", false) }
 
 // replaceServer lets a server join again, whose node the operator has deleted.
 func (r *run) replaceServer() error {

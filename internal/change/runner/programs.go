@@ -111,6 +111,23 @@ func (r *run) willRun(commands ...string) {
 	}
 }
 
+// rehearse queues the check that a command of ctl passes its own dry run.
+func (r *run) rehearse(command string) {
+	if _, do := r.prepareCommand(command + " --dry-run"); do != nil {
+		r.check(do)
+	}
+}
+
+// willChangeMembers queues the step's commands, which change the member list. They make their own checks.
+func (r *run) willChangeMembers() {
+	for _, command := range r.Commands {
+		if r.DryRun {
+			r.rehearse(command)
+		}
+		r.willRun(command)
+	}
+}
+
 // prepareCommand returns a command as a change, and queues the check that it can be run.
 func (r *run) prepareCommand(command string) (what string, do func() error) {
 	words, err := r.wordsOf(command)
@@ -120,7 +137,7 @@ func (r *run) prepareCommand(command string) (what string, do func() error) {
 	}
 
 	if rest, isCtl := ctlWords(words); isCtl {
-		if r.Yes && slices.Contains(rest, "member") {
+		if r.Yes && slices.Contains(rest, "member") && !slices.Contains(rest, "--dry-run") {
 			rest = append(rest, "--yes")
 		}
 		return "run " + joined(words), func() error { return r.RunCtl(r.ctx, rest) }

@@ -102,11 +102,12 @@ func (r *run) askOwn(id step.ID) (_ look.Standing, isKnown bool) {
 // requireNoLeaders fails at any sign of a quorum. Passing it does not prove that the quorum is lost.
 func (r *run) requireNoLeaders() error {
 	var strangers []string
-	for url, s := range r.askAll(append(r.urlsOf(func(step.Witness) bool { return true }), r.Quorum.Peers...)) {
+	known := r.urlsOf(func(step.Witness) bool { return true })
+	for url, s := range r.askAll(slices.Concat(known, r.Quorum.Peers)) {
 		listed, isListed := lists.Find(r.Quorum.Members, func(m step.Witness) bool { return m.ID == step.ID(s.ID) })
 		switch {
 		case !s.HasLeader, s.IsLearner, listed.IsLearner: // A learner never campaigns, so it keeps reporting a leader that is gone.
-		case isListed && !slices.Contains(r.Quorum.Peers, url):
+		case isListed && slices.Contains(known, url):
 			return errHasQuorum
 		default:
 			strangers = append(strangers, url)

@@ -22,6 +22,8 @@ type record struct {
 	Member string      `json:"member,omitzero"`
 	// Site is what that action has found. A stopped etcd, or a parked manifest, may no longer show it.
 	Site step.Site `json:"site"`
+	// IsInSettings is true if etcd's settings have named the data directory.
+	IsInSettings bool `json:"is_in_settings,omitzero"`
 }
 
 type stage int
@@ -76,6 +78,7 @@ func (r *run) writeRecord(reached stage) error {
 	}
 	r.record.Stage, r.record.By, r.record.Site = reached, r.Do, r.site.Step("").Site
 	r.record.Site.DataDir = r.dir
+	r.record.IsInSettings = r.record.IsInSettings || (r.etcd != nil && r.etcdDir == r.dir)
 
 	file := r.recordFile()
 	if strings.HasPrefix(file, r.dir+"/") { // It would otherwise be created for root.

@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 )
@@ -114,7 +113,7 @@ func (r *run) willReplay(data string, size int64) error {
 	database := member + "/snap/db"
 	if replay.DropsDatabase { // A failed start can create or delete that file.
 		r.room.move(r.dir, usedBytes(data+"/snap/db"))
-		r.will("move the database aside, to "+aside+".XXXX", func() error { return moveAside(r.ctx, database, aside) })
+		r.willSetAside(database, aside, exists(data+"/snap/db"))
 	}
 	if replay.Backup != "" {
 		r.check(func() error {
@@ -125,7 +124,7 @@ func (r *run) willReplay(data string, size int64) error {
 	}
 
 	for _, file := range r.surplus(member) {
-		r.will("move "+strings.TrimPrefix(file, r.dir+"/")+" aside, to "+aside+".XXXX", func() error { return moveAside(r.ctx, file, aside) })
+		r.willSetAside(file, aside, true)
 	}
 	if r.cutsLog() {
 		r.will("rewrite the end of "+replay.LastLog, func() error { return r.cutLog(r.lastLog(member)) })

@@ -283,9 +283,19 @@ func (r *run) startRestored() error {
 		return fmt.Errorf("the restored data is no longer in %s, so etcd would start without any. Put it there, or print a new plan", r.etcdDir)
 	}
 
-	r.check(func() error { return r.requireEtcdUses(r.dir) })
+	r.check(r.requireDataWhereLastSeen, func() error { return r.requireEtcdUses(r.dir) })
 	r.willStart(false)
 	return nil
+}
+
+// requireDataWhereLastSeen goes by the settings that an earlier step has read, if they are hidden now, as in a parked manifest.
+func (r *run) requireDataWhereLastSeen() error {
+	if r.isMarked(r.dir) || !r.record.IsInSettings {
+		return nil
+	}
+
+	doubt := "The restored data is no longer in " + r.dir + ", which etcd's settings have named, so etcd would start without any."
+	return r.requireConfirmation(dataDirIsRight, r.codeFor(r.dir), doubt, "you have moved the data, and changed the setting")
 }
 
 func (r *run) isStarted() bool {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
@@ -97,7 +98,12 @@ func (r *run) willFreeData() {
 		r.check(r.requireUnused)
 	}
 
-	r.willRecord(begun)
+	r.will("", func() error { // A full disk has room for the record only after the stop.
+		if err := r.writeRecord(begun); !errors.Is(err, syscall.ENOSPC) {
+			return err
+		}
+		return nil
+	})
 	r.willStop()
 
 	// A running etcd holds an empty file of 64 MB as the next one of its log. It leaves that behind only if it is killed.
@@ -105,6 +111,7 @@ func (r *run) willFreeData() {
 	r.room.release(r.dir, usedBytes(spare...))
 	r.will("", r.awaitUnused)
 	r.will("", func() error { return removeAll(spare...) })
+	r.willRecord(begun)
 }
 
 // willStart queues the start of etcd and of the step's other pods. alone is true if it can become ready without its

@@ -75,12 +75,7 @@ func (r *run) flagsForVerify() ([]string, error) {
 
 // connect waits until the cluster has a quorum, or says that it needs a login. c is nil if ctl cannot connect at all.
 func (r *run) connect(flags []string) (c *ops.Cluster, facts ops.Facts, err error) {
-	limit := verifyTime
-	if r.site.StartByHand() != "" { // No command has started etcd, so there is nothing to wait for.
-		limit = 0
-	}
-
-	r.await(limit, func() bool {
+	r.await(verifyTime, func() bool {
 		if c != nil {
 			c.Close()
 		}
@@ -168,8 +163,9 @@ func judge(want step.Expected, seen finding) (remarks []string, verdict error) {
 
 	switch other := otherData(want, seen); {
 	case other != "":
-		return remarks, fmt.Errorf("OTHER DATA IS SERVED: %s Keep clients away, and keep the old data. After a restore, replace no member: "+
-			"write one new plan for the data directory that etcd uses, and follow it on all machines, with the same file", other)
+		return remarks, fmt.Errorf("OTHER DATA IS SERVED: %s If you have skipped a step, do it now. Otherwise, keep clients away, "+
+			"and keep the old data. After a restore, replace no member: write one new plan for the data directory that etcd uses, "+
+			"and follow it on all machines, with the same file", other)
 	case seen.silence != nil:
 		return remarks, explainSilence(want, seen.silence)
 	case len(warnings) > 0:
