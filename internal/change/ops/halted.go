@@ -60,6 +60,9 @@ func (f *Facts) describeProgress(steps []Step) string {
 			added = f.memberWithPeerURLs(s.PeerURLs, old)
 			add(added != nil, s.Member+" was added as a learner", f.memberCommand("add", s.Member, urls))
 		case AwaitMember:
+			if s.member != 0 { // An earlier run has added it.
+				added = f.Member(s.member)
+			}
 			add(added != nil && added.Started, s.Member+" has started", "start "+s.Member)
 		case PromoteMember:
 			m := f.Member(s.member)

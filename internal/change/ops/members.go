@@ -176,6 +176,11 @@ func (a AddToCluster) Plan(f Facts) Plan {
 	if len(p.Refusals) > 0 {
 		return p
 	}
+	if m := a.waitingLearner(&f); m != nil {
+		a.resume(&p, &f, m)
+		return p
+	}
+
 	advice, err := a.validate(&f, 0)
 	if err != nil {
 		p.refuse(err)
@@ -191,6 +196,28 @@ func (a AddToCluster) Plan(f Facts) Plan {
 		p.advise("Once it is running and has caught up, promote it: " + f.ctl() + " member promote " + display.ShellQuote(a.Member))
 	}
 	return p
+}
+
+// waitingLearner returns the learner that an interrupted run has added but not promoted, or nil.
+func (a AddToCluster) waitingLearner(f *Facts) *cluster.Member {
+	m := f.memberWithPeerURLs(a.PeerURLs, 0)
+	if !a.Promote || m == nil || !m.Learner || cmp.Or(cluster.FindMember(f.List, m.ID).Name, f.AddedNames[m.ID], a.Member) != a.Member {
+		return nil
+	}
+	return m
+}
+
+// resume adds the steps that remain for a waiting learner.
+func (a AddToCluster) resume(p *Plan, f *Facts, m *cluster.Member) {
+	if err := cmp.Or(f.checkLeaderData(), f.checkExtraVoter(0)); err != nil {
+		p.refuse(err)
+		return
+	}
+
+	if !m.Started {
+		f.adviseStart(p, a, a.initialCluster(f, m.ID))
+	}
+	a.addPromotion(p, m)
 }
 
 // validate returns an error if the member cannot be added as described, and advice about likely mistakes.
@@ -234,7 +261,23 @@ func (a AddToCluster) validate(f *Facts, gone cluster.ID) (advice []string, err 
 // addSteps adds the steps that add the member, and advice on how to start it. gone is a member that an earlier
 // step removes, or 0.
 func (a AddToCluster) addSteps(p *Plan, f *Facts, gone cluster.ID) {
-	initial := []string{}
+	s := p.addStep(AddLearner, nil, "add "+a.Member+" as a learner, which has no vote yet")
+	s.Member, s.PeerURLs = a.Member, a.PeerURLs
+	f.adviseStart(p, a, a.initialCluster(f, gone))
+
+	if a.Promote {
+		a.addPromotion(p, nil)
+	}
+}
+
+// addPromotion adds the steps that follow the addition. m is nil if an earlier step of the plan adds the member.
+func (a AddToCluster) addPromotion(p *Plan, m *cluster.Member) {
+	p.addStep(AwaitMember, m, "wait until you have started "+a.Member+" and it has caught up").Member = a.Member
+	p.addStep(PromoteMember, m, "give "+a.Member+" its vote").Member = a.Member
+}
+
+// initialCluster returns the --initial-cluster of the new member, which takes the place of gone unless that is 0.
+func (a AddToCluster) initialCluster(f *Facts, gone cluster.ID) (initial []string) {
 	for _, l := range f.List {
 		if l.ID == gone {
 			continue
@@ -246,15 +289,7 @@ func (a AddToCluster) addSteps(p *Plan, f *Facts, gone cluster.ID) {
 	for _, u := range a.PeerURLs {
 		initial = append(initial, a.Member+"="+u)
 	}
-
-	s := p.addStep(AddLearner, nil, "add "+a.Member+" as a learner, which has no vote yet")
-	s.Member, s.PeerURLs = a.Member, a.PeerURLs
-	f.adviseStart(p, a, initial)
-
-	if a.Promote {
-		p.addStep(AwaitMember, nil, "wait until you have started "+a.Member+" and it has caught up").Member = a.Member
-		p.addStep(PromoteMember, nil, "give "+a.Member+" its vote").Member = a.Member
-	}
+	return initial
 }
 
 // Promote makes a learner a voting member.

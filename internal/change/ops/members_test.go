@@ -45,6 +45,7 @@ func at(id cluster.ID, url string) change {
 // with the member that is in the way and the command that helps.
 func TestMembershipPlansRefuseWhatEtcdWouldReject(t *testing.T) {
 	added := AddToCluster{Member: "new", PeerURLs: []string{"http://new:2380"}}
+	resumed := AddToCluster{Member: "c", PeerURLs: []string{"http://m4:2380"}, Promote: true}
 	moved := UpdatePeerURLs{"m4", []string{"http://10.0.0.4:2380"}}
 	const replaced = "remove_member m4, add_learner new, await_member new, promote_member new"
 	for _, c := range []struct {
@@ -75,6 +76,10 @@ func TestMembershipPlansRefuseWhatEtcdWouldReject(t *testing.T) {
 		{"a second learner, 3.4", added, healthy(4, learner(4), release("3.4.23")), "refused: |m4: it is a learner|`etcd-monitor ctl member promote m4`"},
 		{"a second learner, 3.6", added, healthy(4, learner(4), release("3.6.0")), "add_learner new"},
 		{"a voter has never started", added, healthy(4, unstarted(4)), "refused: 4 (c, http://m4:2380): it was added but has never started; start it, or|`etcd-monitor ctl member remove 4`"},
+		{"an interrupted addition", resumed, healthy(4, learner(4), unstarted(4), release("3.4.23")), "await_member c, promote_member c"},
+		{"it has started since", AddToCluster{"m4", resumed.PeerURLs, true}, healthy(4, learner(4)), "await_member m4, promote_member m4"},
+		{"another learner has its address", resumed, healthy(4, learner(4)), "refused: http://m4:2380 already belongs to member m4"},
+		{"it has its vote", AddToCluster{"m4", resumed.PeerURLs, true}, healthy(4), "refused: http://m4:2380 already belongs to member m4"},
 		{"the same one again", AddToCluster{Member: "c", PeerURLs: []string{"http://new:2380"}}, healthy(4, learner(4), unstarted(4)), "refused: there is already a member 4 (c, http://m4:2380)"},
 
 		{"the only member has its peers on localhost", AddToCluster{"new", []string{"http://new:2380"}, true}, healthy(1, at(1, "http://localhost:2380")), "refused: |m1 has the peer URL http://localhost:2380|`etcd-monitor ctl member update m1 --peer-urls=http://ADDRESS:2380`"},

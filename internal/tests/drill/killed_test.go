@@ -49,7 +49,11 @@ func killEverywhere(s *Site, lane int, plan func(*Site) string) {
 	n := 1 + lane
 	kills := 0
 	s.beforeStep = func(m *Machine, command string) {
-		if strings.Contains(command, `"data_dir"`) && strings.Contains(m.Try(killedAt(command, n)), "KILLED NOW") {
+		switch {
+		case addedMember.MatchString(command):
+			m.Try(": >said; " + command + " --yes >said 2>&1 &\nuntil grep -q 'waiting for you' said; do kill -0 $!; sleep 0.1; done; kill $!; wait")
+		case strings.Contains(command, `"do":"verify"`), !strings.Contains(command, `"data_dir"`):
+		case strings.Contains(m.Try(killedAt(command, n)), "KILLED NOW"):
 			kills++
 		}
 	}

@@ -378,6 +378,10 @@ func carryOut(s *Site, printed string) {
 
 		for _, m := range machines {
 			for _, command := range step.Commands {
+				if s.beforeStep != nil {
+					s.beforeStep(m, command)
+				}
+
 				switch added := addedMember.FindStringSubmatch(command); {
 				case added != nil:
 					numbered(added).Join(command, "systemctl start etcd")
@@ -389,9 +393,6 @@ func carryOut(s *Site, printed string) {
 					s.RequireOutput(said, `"Count" : `)
 					s.Find(said, "(The step has succeeded|The cluster serves reads)") // An alarm or a late member leaves a doubt.
 				default:
-					if s.beforeStep != nil {
-						s.beforeStep(m, command)
-					}
 					m.Run(command)
 				}
 			}
