@@ -84,6 +84,10 @@ func (r *run) requireBackup() error {
 
 // requireFile fails unless a file can be read, and has the checksum if one is given. next says how to go on.
 func (r *run) requireFile(file, want, next string) error {
+	if whole, err := filepath.Abs(file); err == nil { // A script may have left the operator's directory.
+		file = whole
+	}
+
 	found, err := checksum(file, math.MaxInt64)
 	switch {
 	case err != nil:

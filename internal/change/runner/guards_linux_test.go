@@ -505,6 +505,17 @@ func TestMachineThatGotTwoMembersStepsTakesEitherAgain(t *testing.T) {
 	})
 }
 
+func TestStepOfAnotherPlanNamesTheEarlierOne(t *testing.T) {
+	onMachine(t, platform.Systemd, func(m *machine) {
+		m.do(m.restore().prepare[1])
+		m.site.PlanID = "2"
+		m.refuses(m.restore().swap, "This machine has followed the plan 1, and this step is of the plan 2")
+		if r := m.do(m.restore().prepare[1]); !r.says("has followed the plan 1") {
+			m.t.Error(r)
+		}
+	})
+}
+
 func TestDiscardLeavesDataThatTheReportHasNotSeen(t *testing.T) {
 	for name, c := range map[string]struct {
 		seen    []step.ID

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
@@ -67,6 +68,23 @@ func (r *run) readRecord() error {
 		return fmt.Errorf("read how far the plan has come from %s: %w", r.recordFile(), err)
 	}
 	return nil
+}
+
+// mentionOtherPlan tells of the latest other plan that has reached this machine, unless this one has too. It may be an
+// earlier recovery, or the one that the other machines follow.
+func (r *run) mentionOtherPlan() {
+	if r.Plan == "" || r.record.Stage > untouched {
+		return
+	}
+
+	dir, prefix := filepath.Split(strings.TrimSuffix(r.recordFile(), r.Plan))
+	entries, _ := os.ReadDir(dir) // Without the directory, there is no record.
+	for _, entry := range slices.Backward(entries) {
+		if other, isRecord := strings.CutPrefix(entry.Name(), prefix); isRecord {
+			r.say("This machine has followed the plan %s, and this step is of the plan %s. All machines must finish the same one.", other, r.Plan)
+			return
+		}
+	}
 }
 
 // willRecord queues the record that the plan has reached a stage.

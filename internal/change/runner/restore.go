@@ -99,6 +99,7 @@ func (r *run) prepare() error {
 	if err := first(r.requireMachine, r.requireUnchanged, r.requireOneMember, r.requireDataDir); err != nil {
 		return err
 	}
+	r.mentionOtherPlan()
 	r.sayDataDir()
 	if isOwnMachine && r.isMarked(r.stage()) {
 		return alreadyDone("the restored data of " + own.Name + " is waiting next to the old data.")
@@ -193,6 +194,7 @@ func (r *run) claimPrepared() (own step.Member, _ error) {
 
 	own, isPrepared := lists.Find(r.Machines.Own, func(m step.Member) bool { return m.Name == r.record.Member })
 	if !isPrepared {
+		r.mentionOtherPlan()
 		return own, errors.New("no restored data is waiting on this machine. Run its own step first")
 	}
 	r.Machines.Own = []step.Member{own}
