@@ -23,6 +23,7 @@ const stepHelp = "Run one step that snapshot restore, repair quorum or diagnose 
 const exitNotDone = 3
 
 type stepCommand struct {
+	target       *target
 	data, script string
 	values       []string
 	after, reads int
@@ -31,8 +32,8 @@ type stepCommand struct {
 	password string // once it has been typed
 }
 
-func addStep(cmd *kingpin.CmdClause, _ *target) cli.Action {
-	s := &stepCommand{}
+func addStep(cmd *kingpin.CmdClause, t *target) cli.Action {
+	s := &stepCommand{target: t}
 	cmd.Arg("STEP", "The step, as it was printed.").StringVar(&s.data)
 	cmd.Arg("NAME=VALUE", "A confirmation, or a value that the plan cannot know. The step says which it needs.").StringsVar(&s.values)
 	cmd.Flag("dry-run", "Stop after the checks.").BoolVar(&s.dryRun)
@@ -73,7 +74,7 @@ func (s *stepCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
 }
 
 func (s *stepCommand) options(stdout, stderr io.Writer) (o runner.Options, err error) {
-	o = runner.Options{DryRun: s.dryRun, Yes: s.yes, Values: map[string]string{}, Stdout: stdout, Stderr: stderr}
+	o = runner.Options{DryRun: s.dryRun, Yes: s.yes, IsUnattended: !s.target.canPrompt(), Values: map[string]string{}, Stdout: stdout, Stderr: stderr}
 	for _, argument := range s.values {
 		name, value, _ := strings.Cut(argument, "=")
 		if !runner.TakesValue(name) || value == "" {

@@ -3,6 +3,7 @@ package runner
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -17,7 +18,6 @@ import (
 )
 
 func prepareM1(m *machine) step.Step { return m.restore().prepare[1] }
-func prepareM2(m *machine) step.Step { return m.restore().prepare[2] }
 func retire(m *machine) step.Step    { return m.restore().retire }
 
 func part(n int) func(*machine) step.Step { return func(m *machine) step.Step { return m.part(n) } }
@@ -404,9 +404,7 @@ func TestStepsStopNoMemberOfAWorkingMajority(t *testing.T) {
 					m.start()
 				}
 				m.answers = c.answers
-				for n, standing := range c.said {
-					m.standings[n] = standing
-				}
+				maps.Copy(m.standings, c.said)
 
 				if c.want != goesOn {
 					m.refuses(c.step(m), c.want)
@@ -468,11 +466,13 @@ func TestStepsCheckBeforeTheyStopEtcd(t *testing.T) {
 		"no room for k3s": {on: platform.K3s, spoil: stopped, refusal: "bytes are needed", step: func(m *machine) step.Step {
 			return *platform.OwnRestore(m.site, platform.Guards{Backup: step.Backup{File: m.path("b.db"), Size: 1 << 50}}).Parts[1].Step
 		}},
-		"a working k3s": {on: platform.K3s, refusal: "this is a working server", step: func(m *machine) step.Step { return m.site.Step(step.ReplaceServer) },
+		"a working k3s": {
+			on: platform.K3s, refusal: "this is a working server", step: func(m *machine) step.Step { return m.site.Step(step.ReplaceServer) },
 			spoil: func(m *machine) {
 				m.define("k3s", m.etcdDir, 1).Connection.Endpoint = clientURL(1)
 				m.standings[1] = look.Standing{ID: 1, HasLeader: true}
-			}},
+			},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			onMachine(t, cmp.Or(c.on, platform.Systemd), func(m *machine) {
@@ -544,6 +544,10 @@ func TestDiscardLeavesDataThatTheReportHasNotSeen(t *testing.T) {
 					m.refuses(s, c.refusal)
 					return
 				}
+
+				m.options.IsUnattended = true
+				m.refuses(s, "add --yes")
+				m.options.IsUnattended = false
 
 				m.broken = "ctl" // The others have no quorum.
 				for _, m.options.DryRun = range []bool{true, false} {

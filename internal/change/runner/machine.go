@@ -26,7 +26,7 @@ type claimant struct {
 }
 
 func (r *run) weigh(name string, members ...step.Member) claimant {
-	c := claimant{Member: step.Member{Name: name}}
+	c := claimant{Name: name}
 	if len(members) == 1 {
 		c.Member = members[0]
 	}

@@ -306,7 +306,8 @@ func (m *machine) newRun(s step.Step, out *strings.Builder) *run {
 	o.Stdout, o.Stderr = out, out
 	o.RunCtl = func(ctx context.Context, words []string) error { return m.run(ctx, append([]string{"ctl"}, words...)) }
 
-	return &run{ctx: m.t.Context(), Step: s, Options: o, system: system{
+	return &run{
+		ctx: m.t.Context(), Step: s, Options: o,
 		look: func(context.Context) *host.Host { return here }, programs: m, dropIns: m.path("run"),
 		openData: func() []local.OpenData {
 			defer m.takeTurn()()
@@ -327,7 +328,7 @@ func (m *machine) newRun(s step.Step, out *strings.Builder) *run {
 			}
 			return cluster.Opt[look.Standing]{}
 		},
-	}}
+	}
 }
 
 // result is what an attempt at a step has done.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 )
@@ -25,6 +26,8 @@ func (r *run) discard() error {
 		})
 	}
 
+	r.check(r.requireWayToConfirm)
+
 	// A dry run of the commands fails unless the other members have a quorum. It may also fail while the member runs.
 	isStopped := r.isStopped()
 	r.willFreeData()
@@ -37,6 +40,15 @@ func (r *run) discard() error {
 	}
 	r.willMoveAside(usedBytes(r.dir + "/member"))
 	r.willRun(r.Commands...)
+	return nil
+}
+
+// requireWayToConfirm fails if ctl would stop for lack of a confirmation, when the data has been moved already.
+func (r *run) requireWayToConfirm() error {
+	willAsk := slices.ContainsFunc(r.Commands, func(command string) bool { return !strings.Contains(command, " --yes") })
+	if willAsk && r.IsUnattended && !r.Yes && !r.DryRun {
+		return errors.New("the step changes the member list, and cannot ask for a confirmation without a terminal: add --yes")
+	}
 	return nil
 }
 

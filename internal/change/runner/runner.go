@@ -31,6 +31,8 @@ import (
 // Options holds what the operator adds to a step, and the way to ctl.
 type Options struct {
 	DryRun, Yes bool
+	// IsUnattended is true without a terminal, so that ctl cannot ask for a confirmation.
+	IsUnattended bool
 	// Values are the arguments of the form NAME=VALUE: confirmations, and what the plan cannot know.
 	Values map[string]string
 	// ScriptFile is the absolute path of the script that holds the step, or "" if the step was pasted.
@@ -59,10 +61,11 @@ func Run(ctx context.Context, s step.Step, o Options) error {
 		return err
 	}
 
-	r := &run{ctx: ctx, Step: s, Options: o, system: system{
+	r := &run{
+		ctx: ctx, Step: s, Options: o,
 		look: local.Look, openData: local.OpenDataDirs, lookUp: local.NewLookUp(ctx), ask: look.AskStanding,
 		programs: installed{}, dropIns: "/run/systemd/system",
-	}}
+	}
 	return r.carryOut()
 }
 

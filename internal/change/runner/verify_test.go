@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
-	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -51,8 +50,8 @@ func TestLastStepSucceedsOnlyIfTheClusterAnswersWithNoOtherData(t *testing.T) {
 			c.plan(&expected)
 		}
 		seen := finding{
-			Agreement: ops.Agreement{Data: "same", Compared: []string{"a=http://a:1", "b=http://b:1"}, ClusterIDs: []string{"c1"}, Revision: 7},
-			keys:      cluster.Known[int64](3),
+			Data: "same", Compared: []string{"a=http://a:1", "b=http://b:1"}, ClusterIDs: []string{"c1"}, Revision: 7,
+			keys: cluster.Known[int64](3),
 		}
 		if c.seen != nil {
 			c.seen(&seen)
