@@ -53,7 +53,7 @@ func Fail(stderr io.Writer, err error) int {
 		}
 	}
 
-	if _, ok := errors.AsType[usageError](err); ok {
+	if IsUsageError(err) {
 		_, _ = fmt.Fprintln(stderr, "etcd-monitor: use --help for help")
 		return ExitUsage
 	}
@@ -65,6 +65,12 @@ func Fail(stderr io.Writer, err error) int {
 
 // UsageError marks err as a mistake in the command line.
 func UsageError(err error) error { return usageError{err} }
+
+// IsUsageError reports whether err was marked by [UsageError].
+func IsUsageError(err error) bool {
+	_, is := errors.AsType[usageError](err)
+	return is
+}
 
 type usageError struct{ error }
 

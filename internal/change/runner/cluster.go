@@ -10,9 +10,9 @@ import (
 
 // This file has the actions that change the member list of the new cluster. ctl brings the checks for that.
 
-// ctlFlags returns the flags with which ctl reaches the step's cluster.
-func (r *run) ctlFlags() ([]string, error) {
-	words, err := r.wordsOf(r.Ctl)
+// ctlFlags returns the flags of a command that is ctl without a subcommand.
+func (r *run) ctlFlags(command string) ([]string, error) {
+	words, err := r.wordsOf(command)
 	flags, isCtl := ctlWords(words)
 	if err == nil && !isCtl {
 		err = errors.New("the step does not say how to reach the cluster")
@@ -22,7 +22,7 @@ func (r *run) ctlFlags() ([]string, error) {
 
 // memberList returns the members of the cluster, or none if it does not answer.
 func (r *run) memberList() ([]cluster.ListedMember, error) {
-	flags, err := r.ctlFlags()
+	flags, err := r.ctlFlags(r.Ctl)
 	if err != nil {
 		return nil, err
 	}

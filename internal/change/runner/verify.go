@@ -9,9 +9,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
 // ErrNoAnswer is the failure of a last step that could not read from the cluster, so that the result is unknown.
@@ -56,7 +59,7 @@ func (r *run) verify() error {
 func (r *run) flagsForVerify() ([]string, error) {
 	switch {
 	case r.Ctl != "":
-		return r.ctlFlags()
+		return r.ctlFlags(r.Ctl)
 	case os.Getenv("ETCDCTL_ENDPOINTS") != "":
 		return nil, nil
 	}
@@ -82,13 +85,43 @@ func (r *run) connect(flags []string) (c *ops.Cluster, facts ops.Facts, err erro
 		if c, facts, err = r.OpenCluster(r.ctx, flags); err != nil {
 			c = nil
 		}
-		return cluster.IsTrue(facts.HasQuorum) || strings.Contains(facts.PrependFailures(""), "user name is empty")
+		return cluster.IsTrue(facts.HasQuorum) || cli.IsUsageError(err) || strings.Contains(facts.PrependFailures(""), "user name is empty")
 	})
 	return c, facts, err
 }
 
-func (r *run) examine(flags []string) (seen finding) {
+// connectToAll is like connect, and adds the members that ctl has left out because it sends no password to an address
+// that it has only discovered. The operator has read the hosts of the planned members.
+func (r *run) connectToAll(flags []string) (*ops.Cluster, ops.Facts, error) {
 	c, facts, err := r.connect(flags)
+	if err != nil || !cluster.IsTrue(facts.HasQuorum) {
+		return c, facts, err
+	}
+
+	var more []string
+	for _, listed := range facts.List {
+		if m := facts.Member(listed.ID); m != nil && m.Unreached {
+			more = append(more, lists.Filter(listed.ClientURLs, r.isOnPlannedHost)...)
+		}
+	}
+	if len(more) == 0 {
+		return c, facts, nil
+	}
+
+	c.Close()
+	if flags, err = r.ctlFlags(facts.Ctl(slices.Concat(facts.Connection.Endpoints, more))); err != nil {
+		return nil, facts, err
+	}
+	return r.connect(flags)
+}
+
+func (r *run) isOnPlannedHost(url string) bool {
+	u, err := host.ParseURL(url)
+	return err == nil && slices.Contains(peerHosts(r.Expected.Members), u.Host)
+}
+
+func (r *run) examine(flags []string) (seen finding) {
+	c, facts, err := r.connectToAll(flags)
 	if err != nil {
 		return finding{silence: err}
 	}
@@ -219,7 +252,7 @@ func otherData(want step.Expected, seen finding) string {
 
 func explainSilence(want step.Expected, silence error) error {
 	hint := "Check it with your own client, or run: etcd-monitor diagnose"
-	if len(want.Members) > 1 {
+	if len(want.Members) > 1 && !cli.IsUsageError(silence) {
 		hint += "\nIf each machine followed a plan of its own, they form no cluster: follow one new plan on all"
 	}
 	return fmt.Errorf("%w: %v\n%s", ErrNoAnswer, silence, hint) //nolint:errorlint // Its own exit code must not replace ours.

@@ -178,17 +178,23 @@ func (h *debianHost) refuses(script string, texts ...string) string {
 	return regexp.MustCompile(`[A-Z_]+_IS_[A-Z]+=\w+`).FindString(out)
 }
 
-// restore runs each script of a restore on the machines that its name gives.
-func (s *debianSite) restore(scripts []string) {
+// follow runs each script on the machines that its name gives.
+func (s *debianSite) follow(scripts []string) {
 	s.t.Helper()
-	last := len(scripts) - 1
-	for _, script := range scripts[:last] {
+	for _, script := range scripts {
 		for _, h := range s.members {
 			if _, machines, _ := strings.Cut(filepath.Base(script), "-"); machines == h.name+".sh" || machines == "all-members.sh" {
 				h.step(script, 0)
 			}
 		}
 	}
+}
+
+// restore follows the scripts of a restore, and checks the result.
+func (s *debianSite) restore(scripts []string) {
+	s.t.Helper()
+	last := len(scripts) - 1
+	s.follow(scripts[:last])
 
 	s.requireServed("saved")
 	s.members[0].step(scripts[last], 0, "The cluster is usable")

@@ -24,6 +24,7 @@ func TestRecoveriesWithDebiansUnit(t *testing.T) {
 		{name: "a stopped member is restored", members: 1, run: (*debianSite).restoreStoppedMember},
 		{name: "a given directory needs a confirmation", members: 1, run: (*debianSite).restoreIntoGivenDirectory},
 		{name: "three directories are restored", members: 3, run: (*debianSite).restoreThreeDirectories},
+		{name: "the last step logs in to all members", members: 3, run: (*debianSite).restoreWithLogin},
 		{name: "the quorum is repaired beside a clone", members: 3, run: (*debianSite).repairQuorumBesideClone},
 		{name: "a second cluster is left alone", members: 3, run: (*debianSite).restoreBesideSecondCluster},
 	}
@@ -106,6 +107,30 @@ func (s *debianSite) restoreThreeDirectories() {
 
 	m1.Run("ls " + m1.dataDir + "-copy/member/snap/db " + m1.dataDir + ".old.1234/member/snap/db")
 	m2.Run("ls " + debianDataDir + "/member/snap/db; test ! -e " + debianDataDir + "/member/etcd-monitor.plan")
+}
+
+func (s *debianSite) restoreWithLogin() {
+	m1 := s.members[0]
+	s.startCluster("etcd", 2379)
+	for _, command := range []string{"user add root:pw", "user grant-role root root", "auth enable", "--user=root:pw snapshot save /opt/admin/b.db"} {
+		m1.etcdctl(command)
+	}
+	for _, h := range s.members[1:] {
+		h.receive("/opt/admin", m1.Path("/opt/admin/b.db"))
+	}
+
+	m1.receive("/opt/admin", s.desk.Path(strings.TrimSpace(s.desk.Run("command -v etcd-monitor"))))
+	scripts := s.plan(m1, "/opt/admin/etcd-monitor ctl --local --user=root:pw snapshot restore /opt/admin/b.db")
+	last := len(scripts) - 1
+	s.follow(scripts[:last])
+	for _, h := range s.members {
+		h.etcdctl("--user=root:pw get key")
+	}
+
+	m1.step(scripts[last]+" </dev/null", 3, "needs a password")
+	if said := m1.Run("ETCDCTL_PASSWORD=pw sh " + scripts[last] + " 2>&1"); !strings.Contains(said, "The cluster is usable") {
+		s.t.Error(said)
+	}
 }
 
 // repairQuorumBesideClone recovers from m2, after m1 was rebuilt from an earlier image of m2's disk.
