@@ -333,9 +333,9 @@ func (r *run) createDataDir() error {
 		return err
 	}
 
-	switch {
-	case r.etcd != nil && r.etcd.User.OK && os.Geteuid() == 0:
-		err = os.Chown(draft, r.etcd.User.V.ID, r.etcd.User.V.Group)
+	switch user, isKnown := cmp.Or(r.etcd, &host.Member{}).User.Get(); {
+	case isKnown && os.Geteuid() == 0:
+		err = os.Chown(draft, user.ID, user.Group)
 	case exists(r.Survivor.Source):
 		err = giveToOwnerOf(r.Survivor.Source, draft)
 	}

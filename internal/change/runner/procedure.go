@@ -221,8 +221,8 @@ func (r *run) requireNoWorkingMember() error {
 	}
 
 	c := r.etcd.Connection
-	standing := r.ask(r.ctx, config.TLS{CAFile: c.CA, CertFile: c.Cert, KeyFile: c.Key, ServerName: c.ServerName}, c.Endpoint)
-	if s := standing.V; standing.OK && s.HasLeader && !s.IsLearner && slices.Contains([]step.ID{0, step.ID(s.ID)}, ownerOfData(r.dir)) {
+	s, isKnown := r.ask(r.ctx, config.TLS{CAFile: c.CA, CertFile: c.Cert, KeyFile: c.Key, ServerName: c.ServerName}, c.Endpoint).Get()
+	if isKnown && s.HasLeader && !s.IsLearner && slices.Contains([]step.ID{0, step.ID(s.ID)}, ownerOfData(r.dir)) {
 		return errors.New("this is a working server: its member votes, and has a leader. If it is the one to replace, first delete its node, or stop it")
 	}
 	return nil

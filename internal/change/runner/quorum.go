@@ -68,8 +68,8 @@ func (r *run) askAll(urls []string) answers {
 
 	all := answers{}
 	for i, url := range urls {
-		if found[i].OK {
-			all[url] = found[i].V
+		if standing, isKnown := found[i].Get(); isKnown {
+			all[url] = standing
 		}
 	}
 	return all

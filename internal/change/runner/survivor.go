@@ -172,14 +172,12 @@ func (r *run) requireNoClone(data string) error {
 	if r.Replay != nil { // Its checksum says more.
 		return nil
 	}
-	switch reached, err := datadir.Reached(r.ctx, data); {
-	case err != nil:
-		return err
-	case reached.OK && reached.V < r.Survivor.Index:
+	reached, err := datadir.Reached(r.ctx, data)
+	if index, isKnown := reached.Get(); err == nil && isKnown && index < r.Survivor.Index {
 		return r.confirmMachine(fmt.Sprintf("%s is an earlier copy of the data of %s: it ends at raft entry %d, and the plan has seen entry %d. "+
-			"The later writes would be lost. Run this step only on %s.", data, own.Name, reached.V, r.Survivor.Index, r.Machines.Where))
+			"The later writes would be lost. Run this step only on %s.", data, own.Name, index, r.Survivor.Index, r.Machines.Where))
 	}
-	return nil
+	return err
 }
 
 // willPlace queues the changes that make a copy of source the member directory.

@@ -136,8 +136,8 @@ func (r *run) examine(flags []string) (seen finding) {
 	}
 
 	now, revision, err := c.CountKeys(r.ctx, 0)
-	if err == nil {
-		fmt.Fprintf(r.Stdout, "\"Revision\" : %d\n\"Count\" : %d\n", revision, now.V)
+	if count, isKnown := now.Get(); err == nil && isKnown {
+		fmt.Fprintf(r.Stdout, "\"Revision\" : %d\n\"Count\" : %d\n", revision, count)
 		seen.Revision = max(seen.Revision, revision)
 	}
 	if err == nil && r.Expected.Keys != nil && revision >= r.Expected.Revision {
@@ -239,13 +239,13 @@ func otherData(want step.Expected, seen finding) string {
 		}
 	}
 
-	switch {
+	switch keys, areCounted := seen.keys.Get(); {
 	case seen.Data == "different":
 		return "THE MEMBERS DIFFER."
 	case seen.Revision > 0 && seen.Revision < want.Revision:
 		return fmt.Sprintf("the revision is %d, not %d or later.", seen.Revision, want.Revision)
-	case seen.keys.OK && want.Keys != nil && seen.keys.V != int64(*want.Keys):
-		return fmt.Sprintf("revision %d has %d keys, not %d.", want.Revision, seen.keys.V, *want.Keys)
+	case areCounted && want.Keys != nil && keys != int64(*want.Keys):
+		return fmt.Sprintf("revision %d has %d keys, not %d.", want.Revision, keys, *want.Keys)
 	}
 	return ""
 }

@@ -94,5 +94,9 @@ func parseStanding(metrics io.Reader) cluster.Opt[Standing] {
 			s.IsLearner = value == "1"
 		}
 	}
-	return cluster.Opt[Standing]{V: s, OK: saysLeader && s.ID != 0}
+
+	if !saysLeader || s.ID == 0 {
+		return cluster.Opt[Standing]{}
+	}
+	return cluster.Known(s)
 }

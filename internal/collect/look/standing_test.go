@@ -1,10 +1,14 @@
 package look
 
 import (
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"testing"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
@@ -40,5 +44,28 @@ func TestStandingNeedsNoLoginAndNoQuorum(t *testing.T) {
 				t.Errorf("a stopped member says %+v", got.V)
 			}
 		})
+	}
+}
+
+func TestStandingIsUnknownWithoutWholeMetrics(t *testing.T) {
+	const id, noLeader = `etcd_server_id{server_id="a"} 1` + "\n", "etcd_server_has_leader 0\n"
+	dialer, err := etcd.NewDialer(etcd.Options{})
+	etcdtest.OK(t, err)
+	defer dialer.Close()
+
+	for body, want := range map[string]cluster.Opt[Standing]{
+		noLeader + id: cluster.Known(Standing{ID: 10}), id: {}, noLeader: {}, "<html>Forbidden": {}, "hang up": {},
+	} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			if body == "hang up" {
+				panic(http.ErrAbortHandler)
+			}
+			_, _ = io.WriteString(w, body)
+		}))
+		t.Cleanup(server.Close)
+
+		if got := standingInMetrics(t.Context(), dialer, etcd.Address{URL: server.URL}); got != want {
+			t.Errorf("%q: got %+v, want %+v", body, got, want)
+		}
 	}
 }

@@ -33,6 +33,7 @@ var sweptElsewhere = []struct{ sites, dir, test string }{
 	{"benchmark/", "benchmark", "TestRejectedRequestsAreCountedByCode"},
 	{"internal/change/ops/", "internal/change/ops", "TestRunHandlesFailuresAndLeaderChanges"},
 	{"internal/collect/etcd/changes.go", "internal/change/ctl", "TestLiveCensusFailsOnLeaderLoss"},
+	{"internal/collect/look/standing.go", "internal/collect/look", "TestStandingIsUnknownWithoutWholeMetrics"},
 	// These files carry the requests of others.
 	{"internal/base/webclient/", "internal/run/app", "TestSweep"},
 	{"internal/collect/etcd/link.go", "internal/run/app", "TestSweep"},
