@@ -162,17 +162,18 @@ func (r *run) findEtcdDir() {
 
 // isLeftover reports whether nothing will start an idle definition, and the member's data is known to be elsewhere.
 func (r *run) isLeftover(m *host.Member) bool {
-	isElsewhere := r.record.Stage > untouched || (r.holdsOwnData(r.Site.DataDir) && !r.holdsOwnData(m.Site.DataDir))
+	isElsewhere := r.record.Site.DataDir != "" || (r.holdsOwnData(r.Site.DataDir) && !r.holdsOwnData(m.Site.DataDir))
 	return isElsewhere && !m.Wanted && r.site.StartByHand() != ""
 }
 
+// openFiles is the evidence for a directory that only a process shows.
+const openFiles = "the files that it has open"
+
 // findOpenDir finds the directory of the process that has the member's data open. likely is the choice without one.
 func (r *run) findOpenDir(likely string) {
-	const evidence = "the files that it has open"
-
 	planned := r.Site.DataDir
 	if r.holdsOwnData(planned) && r.isInUse(planned) {
-		r.etcdDir, r.evidence = planned, evidence
+		r.etcdDir, r.evidence = planned, openFiles
 		return
 	}
 
@@ -186,7 +187,7 @@ func (r *run) findOpenDir(likely string) {
 		return
 	}
 
-	r.etcdDir, r.evidence = own[0].Dir, evidence
+	r.etcdDir, r.evidence = own[0].Dir, openFiles
 	if r.inContainer = !isSameFile(own[0].FromHere, own[0].Dir); r.inContainer {
 		r.etcdDir += " of its container"
 	}

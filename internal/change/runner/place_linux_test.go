@@ -152,6 +152,30 @@ func TestRestoreByHandIgnoresAnUnusedUnit(t *testing.T) {
 	})
 }
 
+func TestDirectoryOfAProcessIsRememberedWhileItIsStoppedByHand(t *testing.T) {
+	for _, hasUnusedUnit := range []bool{false, true} {
+		onMachine(t, "", func(m *machine) {
+			if hasUnusedUnit {
+				m.define("etcd", "unused", 2).Wanted = false
+			}
+			m.etcdDir = m.path("real")
+			m.is(2)
+			m.start()
+
+			plan := m.restore()
+			if r := m.try(plan.prepare[2]); r.ok || !r.says("Do this by hand") {
+				m.t.Fatal(r)
+			}
+			m.stop()
+
+			m.refuses(plan.swap, "no restored data is waiting")
+			if m.do(plan.prepare[2], plan.swap, plan.start); ownerOfData(m.etcdDir) != restoredID {
+				m.t.Error(m.state())
+			}
+		})
+	}
+}
+
 // A backup is tried out beside the cluster that it came from, whose member has the same name.
 func TestRestoreAtAnotherAddressSparesTheOriginal(t *testing.T) {
 	onMachine(t, "", func(m *machine) {

@@ -107,7 +107,7 @@ func (r *run) prepare() error {
 
 	r.check(r.requireEtcdutl, r.requireNoExternalWAL, r.requireBackup, r.requireRoomToSwap)
 	if r.site.StopByHand() != "" { // A pod's volume is accessible only after the member has stopped.
-		r.check(r.requireLostQuorum, r.requireUnused)
+		r.check(r.requireLostQuorum, r.requireStoppedByHand)
 	}
 
 	// The record comes first, so that the stage never belongs to an unknown member.

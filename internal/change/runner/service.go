@@ -76,6 +76,18 @@ func (r *run) requireUnused() error {
 	return fmt.Errorf("the data in %s is in use. Stop etcd first", r.dir)
 }
 
+// requireStoppedByHand is like requireUnused. It records a directory that only the process shows, because the repeat
+// after the stop would choose another one.
+func (r *run) requireStoppedByHand() error {
+	err := r.requireUnused()
+	if err == nil || r.DryRun || r.evidence != openFiles || r.dir == r.Site.DataDir || r.record.Stage > untouched {
+		return err
+	}
+
+	r.record.Member = "" // Nothing has been prepared for it.
+	return errors.Join(err, r.writeRecord(untouched))
+}
+
 func (r *run) awaitUnused() error {
 	r.await(settleTime, func() bool { return !r.isInUse(r.dir) })
 	return r.requireUnused()
@@ -95,7 +107,7 @@ func (r *run) willStop() {
 func (r *run) willFreeData() {
 	r.check(r.requireLostQuorum)
 	if r.site.StopByHand() != "" {
-		r.check(r.requireUnused)
+		r.check(r.requireStoppedByHand)
 	}
 
 	r.will("", func() error { // A full disk has room for the record only after the stop.

@@ -144,6 +144,19 @@ func TestRestorePlanStopsAtSeparateWALDir(t *testing.T) {
 	m.expect("etcd-monitor ctl --local snapshot save /run/b.db; etcd-monitor ctl snapshot restore /run/b.db | sh", 1, "move its --wal-dir")
 }
 
+func TestStepOnFullDiskUsesTheRoomOfTheSpareWAL(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+
+	const dir = "/run/disk/etcd"
+	m := usual(t, variables)
+	m.Run("mkdir /run/disk; mount -t tmpfs -o size=2m none /run/disk; mkdir -p " + dir + "/member/wal")
+	m.Run("head -c 1M /dev/zero >" + dir + "/member/wal/0.tmp; ! cat /dev/zero >/run/disk/rest")
+
+	m.Write("/run/empty", step.Step{Do: step.Empty, Plan: "1", Site: step.Site{DataDir: dir, DataDirIsGiven: true}}.Call())
+	m.expect("sh /run/empty && ls "+dir+".plan.1 "+dir+".old.*/member", 0, "wal")
+}
+
 func TestStepDetectsDataDirInUse(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
