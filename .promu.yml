@@ -1,5 +1,5 @@
 # For promu build, crossbuild and tarball. Releases are built with `make
-# release`, which sets the same variables. See docs/releasing.md before you use both.
+# release`, which sets the same variables. See docs/development.md before you use both.
 go:
   # This must match go.mod, which a test checks.
   version: 1.27

@@ -112,7 +112,7 @@ api:
     #allowed_headers: [Authorization]
     allow_credentials: false
   # Authentication, in addition to the passwords and certificates in
-  # --web.config.file, and authorization: see docs/access.md.
+  # --web.config.file, and authorization: see docs/security.md.
   auth:
     # Read access: everybody, authenticated (any user), or bound (users with a binding).
     reading: everybody
@@ -359,7 +359,7 @@ backup:
     # Allow an unencrypted http endpoint that is not on this host.
     allow_http: false
 
-# Persistent history. docs/history.md explains which storage to choose.
+# Persistent history. docs/api.md explains which storage to choose.
 storage:
   # Keep history in an SQLite file. This needs no other key and no server.
   #path: /var/lib/etcd-monitor/history.db

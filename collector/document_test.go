@@ -32,7 +32,7 @@ These are the metrics that the exporter serves at ` + "`/metrics`" + `. The page
 
 ## Data freshness
 
-Every scrape queries the members again in [a round of requests](how-it-works.md#scrape-batching). A value is older than the scrape only in these cases:
+Every scrape queries the members again in [a round of requests](how-it-works.md#rounds). A value is older than the scrape only in these cases:
 
 * Some values are collected in the background or over time: counters, moving windows, the [digest](#digest) and the last hash comparison. They have a timestamp metric, or their description states their age.
 * If the scrape timeout is too short to check the quorum, ` + "`etcd_monitor_cluster_has_quorum`" + ` and ` + "`etcd_monitor_cluster_has_leader`" + ` may be up to 5 seconds old.
@@ -227,12 +227,12 @@ func TestSelfScrapeJobCoversMetricsInRules(t *testing.T) {
 		}
 		return string(text)
 	}
-	_, names, _ := strings.Cut(read("../docs/tuning.md"), `"name[]": [`)
+	_, names, _ := strings.Cut(read("../docs/prometheus.md"), `"name[]": [`)
 	names, _, _ = strings.Cut(names, "]")
 	rules := read("../rules/etcd-monitor.rules.yml")
 	for _, f := range selfFamilies {
 		if strings.Contains(rules, f.name) && !strings.Contains(names, f.name) {
-			t.Errorf("the rules use %s, which the job in docs/tuning.md does not request", f.name)
+			t.Errorf("the rules use %s, which the job in docs/prometheus.md does not request", f.name)
 		}
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/docs"
 )
 
-// equivalentsPage is the manual page that maps the options of etcd's benchmark tool to ours.
-const equivalentsPage = "benchmark-equivalents.md"
+// equivalentsPage is the section of the manual that maps the options of etcd's benchmark tool to ours.
+const equivalentsPage = "benchmarking.md#coming-from-etcds-benchmark-tool"
 
 // etcdToolWords maps the commands and flags that exist only in etcd's benchmark tool (tools/benchmark/cmd in
 // etcd 3.6.8) to ours. The value is empty if there is no direct equivalent.

@@ -47,7 +47,7 @@ func TestBenchmarkGivesHintForEtcdctlAuthFlags(t *testing.T) {
 }
 
 func TestDocsCoverUpstreamBenchmarkArguments(t *testing.T) {
-	page, err := os.ReadFile("../../docs/" + equivalentsPage)
+	page, err := os.ReadFile("../../docs/benchmarking.md")
 	etcdtest.OK(t, err)
 
 	words := regexp.MustCompile(`[a-z-]+`).FindAllString(string(page), -1)

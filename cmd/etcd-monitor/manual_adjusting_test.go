@@ -2,7 +2,6 @@ package main
 
 import (
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -31,7 +30,7 @@ func TestManualExamplesChangeTheirAlerts(t *testing.T) {
 		t.Errorf("the runbook is %s", got)
 	}
 
-	withFlag := renderedAlerts(t, renderExample(t, "notifications.md", "EtcdWarningReturned"))
+	withFlag := renderedAlerts(t, renderExample(t, "alerting.md", "EtcdWarningReturned: {"))
 	for suffix, alerts := range map[string]map[string]renderedAlert{"PeerRoundTripSlow": changed, "WarningReturned": withFlag} {
 		for name := range alerts {
 			if strings.HasSuffix(name, suffix) {
@@ -58,17 +57,13 @@ func TestManualStagingExampleDoesNotPage(t *testing.T) {
 // renderExample runs render all with the first block of a document that contains the words, and returns the directory.
 func renderExample(t *testing.T, document, words string) string {
 	t.Helper()
-	blocks := readManualPage(t, filepath.Join(repo, "docs", document)).blocks
-	i := slices.IndexFunc(blocks, func(b block) bool { return strings.Contains(b.text, words) })
-	if i < 0 {
-		t.Fatalf("%s has no example with %q", document, words)
-	}
+	example := manualBlock(t, document, words)
 
 	file, dir := filepath.Join(t.TempDir(), "monitor.yml"), t.TempDir()
-	write(t, file, blocks[i].text)
+	write(t, file, example.text)
 	code, _, stderr := runCommand(t, "render", "all", "--config.file="+file, "--quota=8GiB", "--out="+dir)
 	if code != cli.ExitOK {
-		t.Fatalf("%s: exit code %d: %s", blocks[i].where, code, stderr)
+		t.Fatalf("%s: exit code %d: %s", example.where, code, stderr)
 	}
 	return dir
 }

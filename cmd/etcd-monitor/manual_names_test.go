@@ -17,14 +17,14 @@ import (
 
 // foreignFlags are flags of programs that are not linked into this test.
 var foreignFlags = []string{
-	"build", "build-arg", // docker
+	"persistence.file",   // Pushgateway
 	"conns", "fdatasync", // etcd's benchmark, fio
-	"rules.alert.for-grace-period",                                             // Prometheus
-	"enable-feature",                                                           // Alertmanager
-	"no-block",                                                                 // systemctl
-	"next-cluster-version-compatible",                                          // etcd 3.4
-	"enable-v2",                                                                // etcd up to 3.5
-	"set", "values", "reuse-values", "reset-then-reuse-values", "api-versions", // helm
+	"rules.alert.for-grace-period",                                         // Prometheus
+	"enable-feature",                                                       // Alertmanager
+	"no-block",                                                             // systemctl
+	"next-cluster-version-compatible",                                      // etcd 3.4
+	"enable-v2",                                                            // etcd up to 3.5
+	"set", "set-file", "values", "reuse-values", "reset-then-reuse-values", // helm
 	"from-file", "context", "delete-emptydir-data", // kubectl
 	"exporter.ca-file",                                                                                                               // etcd-monitor-operator
 	"recover-skip-hash-check",                                                                                                        // talosctl
@@ -126,7 +126,10 @@ func TestManualMentionsOnlyExistingConfigKeys(t *testing.T) {
 }
 
 // setValue matches a value that a command of Helm sets, without dots that are quoted.
-var setValue = regexp.MustCompile(`--set(?:-file|-string)?[ =]'?([\w.]+)`)
+var setValue = regexp.MustCompile(`--set(?:-file|-string)?[ =]'?([\w.-]+)`)
+
+// valueOfStack matches the values of kube-prometheus-stack among them.
+var valueOfStack = regexp.MustCompile(` (defaultRules|prometheus-node-exporter)\.`)
 
 // TestManualSetsOnlyExistingHelmValues: the values that commands set with --set are values of the chart.
 func TestManualSetsOnlyExistingHelmValues(t *testing.T) {
@@ -136,8 +139,7 @@ func TestManualSetsOnlyExistingHelmValues(t *testing.T) {
 		for _, b := range slices.Concat(p.prose, p.blocks) {
 			for _, m := range setValue.FindAllStringSubmatch(b.text, -1) {
 				checked++
-				ofStack := strings.HasPrefix(m[1], "defaultRules.") // a value of kube-prometheus-stack
-				if !ofStack && !hasKey(values, strings.Split(m[1], ".")) {
+				if !valueOfStack.MatchString(m[0]) && !hasKey(values, strings.Split(m[1], ".")) {
 					t.Errorf("%s: the chart has no value %s", b.where, m[1])
 				}
 			}
@@ -202,7 +204,7 @@ func TestManualMentionsOnlyExistingEnvVars(t *testing.T) {
 		for _, b := range slices.Concat(p.prose, p.blocks) {
 			for _, name := range variable.FindAllString(b.text, -1) {
 				warnings := unknownVariables([]string{name + "=1"})
-				if len(warnings) > 0 && p.name != "writing-tests.md" && p.name != "releasing.md" { // These describe test variables.
+				if len(warnings) > 0 && p.name != "development.md" { // It describes the variables of tests.
 					t.Errorf("%s: %s: %s", b.where, name, warnings[0].Message)
 				}
 			}

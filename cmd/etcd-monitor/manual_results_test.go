@@ -49,8 +49,8 @@ func TestManualExitCodesMatchProgram(t *testing.T) {
 		}
 	}
 
-	manualSays(t, "ctl.md", fmt.Sprintf("`false` with exit code %d", ctl.ExitNotSwapped))
-	manualSays(t, "ctl.md", fmt.Sprintf("| %d | `snapshot save` | The backup was saved, but is [doubtful]", ctl.ExitUntested))
+	manualSays(t, "operations.md", fmt.Sprintf("`false` with exit code %d", ctl.ExitNotSwapped))
+	manualSays(t, "operations.md", fmt.Sprintf("| %d | No, or not certain: `cas`, `ok-to-stop`, a doubtful or untested backup", ctl.ExitUntested))
 	manualSays(t, "benchmarking.md", fmt.Sprintf("| worse | %d |", exitSLOMissed))
 }
 
@@ -139,18 +139,14 @@ func resembles(t *testing.T, document, words, output string) {
 		printed = append(printed, shape(line))
 	}
 
-	blocks := readManualPage(t, filepath.Join(repo, "docs", document)).blocks
-	i := slices.IndexFunc(blocks, func(b block) bool { return strings.Contains(b.text, words) })
-	if i < 0 {
-		t.Fatalf("%s has no block with %q", document, words)
-	}
-	for line := range strings.Lines(blocks[i].text) {
+	sample := manualBlock(t, document, words)
+	for line := range strings.Lines(sample.text) {
 		if line = strings.TrimSpace(line); line == "" || variableLine.MatchString(line) {
 			continue
 		}
 		at := slices.IndexFunc(printed, func(p string) bool { return strings.HasPrefix(p, shape(line)) })
 		if at < 0 {
-			t.Errorf("%s shows %q, but the command prints:\n%s", blocks[i].where, line, output)
+			t.Errorf("%s shows %q, but the command prints:\n%s", sample.where, line, output)
 			return
 		}
 		printed = printed[at+1:]

@@ -46,20 +46,20 @@ type amRoute struct {
 	Muted  []string          `yaml:"mute_time_intervals,omitempty"`
 }
 
-// TestManualNotificationTableMatchesRoutes compares the table in notifications.md with the routes that amtool
+// TestManualNotificationTableMatchesRoutes compares the table in alerting.md with the routes that amtool
 // chooses, for the bundled configuration and for every combination of channels.
 func TestManualNotificationTableMatchesRoutes(t *testing.T) {
 	suite.Rules(t)
 	routings := everyRouting(t)
 	file := joinRoutings(t, routings)
-	rows := manualTable(t, "notifications.md", "severity | channels | first notification after | repeated every")
+	rows := manualTable(t, "alerting.md", "severity | channels | first notification after | repeated every")
 	if len(rows) != len(config.Severities)+2 {
 		t.Fatalf("%d rows, want one for each severity, for none and for anything else", len(rows))
 	}
 	others := rows[len(rows)-1][1]
 
-	manualSays(t, "notifications.md", "If a severity has no channel, its alerts go to the one for anything else")
-	manualSays(t, "notifications.md", "90 seconds")
+	manualSays(t, "alerting.md", "If a severity has no channel, its alerts go to the one for anything else")
+	manualSays(t, "alerting.md", "90 seconds")
 	for _, row := range rows {
 		for _, origin := range []string{"exporter", "native"} {
 			severity, wait, repeat := row[0], row[2], row[3]
@@ -94,7 +94,7 @@ func TestManualNotificationTableMatchesRoutes(t *testing.T) {
 // TestManualPagerDutyOnlyWarningIsPrinted: render alertmanager warns if a severity reaches no person,
 // unless the configuration asks for that.
 func TestManualPagerDutyOnlyWarningIsPrinted(t *testing.T) {
-	manualSays(t, "notifications.md", "With PagerDuty alone, warnings and info reach only the console, and `render alertmanager` warns about that")
+	manualSays(t, "alerting.md", "With PagerDuty alone, warnings and info reach only the console, and `render alertmanager` warns about that")
 	for _, c := range []struct{ channels, more, want string }{
 		{"pagerduty console", "", "warning info"},
 		{"pagerduty console", "routes: {info: [console]}", "warning"},

@@ -14,11 +14,9 @@ import (
 // TestManualRuleTestingExampleWorks runs the commands of the page on its files. The example must notice other limits and labels.
 func TestManualRuleTestingExampleWorks(t *testing.T) {
 	suite.Rules(t)
-	blocks := readManualPage(t, repo+"/docs/testing-rules.md").blocks
-	if len(blocks) != 3 {
-		t.Fatalf("got %d blocks, want the commands, the configuration and the test", len(blocks))
-	}
-	commands, configuration, test := blocks[0].text, blocks[1].text, blocks[2].text
+	commands := manualBlock(t, "alerting.md", "promtool test rules").text
+	configuration := manualBlock(t, "alerting.md", "native_limits").text
+	test := manualBlock(t, "alerting.md", "input_series").text
 
 	dir := t.TempDir()
 	etcdtest.OK(t, buildtest.Compile(t.Context(), buildtest.Exporter, filepath.Join(dir, "etcd-monitor")))

@@ -120,6 +120,17 @@ func manualTable(t *testing.T, document, head string) [][]string {
 	return rows
 }
 
+// manualBlock returns the first block of a document that contains the words.
+func manualBlock(t *testing.T, document, words string) block {
+	t.Helper()
+	blocks := readManualPage(t, filepath.Join(repo, "docs", document)).blocks
+	i := slices.IndexFunc(blocks, func(b block) bool { return strings.Contains(b.text, words) })
+	if i < 0 {
+		t.Fatalf("%s has no block with %q", document, words)
+	}
+	return blocks[i]
+}
+
 // manualSays fails if a document no longer has the words that a test verifies.
 func manualSays(t *testing.T, document, words string) {
 	t.Helper()

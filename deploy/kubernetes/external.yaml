@@ -115,7 +115,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: etcd-monitor
-          image: ghcr.io/etcd-monitor/etcd-monitor:1.8.0
+          image: ghcr.io/etcd-monitor/etcd-monitor:1.9.0
           imagePullPolicy: IfNotPresent
           args:
             - --config.file=/etc/etcd-monitor/config/etcd-monitor.yml

@@ -13,10 +13,10 @@ var (
 	claim     = regexp.MustCompile(`username_claim: \w+`)
 )
 
-// TestAccessDocExamplesLoad: the configurations in docs/access.md load unmodified and without
+// TestAccessDocExamplesLoad: the configurations in docs/security.md load unmodified and without
 // warnings, and so does the one for logins with the values of each provider in the table.
 func TestAccessDocExamplesLoad(t *testing.T) {
-	text, err := os.ReadFile("../../docs/access.md")
+	text, err := os.ReadFile("../../docs/security.md")
 	if err != nil {
 		t.Fatal(err)
 	}

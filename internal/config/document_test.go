@@ -81,7 +81,7 @@ Such a warning changes neither the command's output nor its exit code. Commands 
 
 ## Reloading
 
-To reload the configuration file, send the exporter SIGHUP or [` + "`POST /-/reload`" + `](access.md#roles-and-permissions). With ` + "`--config.poll-interval=10s`" + `, the exporter reloads the file automatically when it changes. Clusters keep their connections, history and counters. Keys marked *Requires a restart* are not reloaded; the log lists the ones that have changed.
+To reload the configuration file, send the exporter SIGHUP or [` + "`POST /-/reload`" + `](security.md#roles-and-permissions). With ` + "`--config.poll-interval=10s`" + `, the exporter reloads the file automatically when it changes. Clusters keep their connections, history and counters. Keys marked *Requires a restart* are not reloaded; the log lists the ones that have changed.
 
 If the new file is invalid, the old configuration stays in use, the request returns status 500 with the reason, and ` + "`etcd_monitor_config_last_reload_successful`" + ` becomes 0.
 

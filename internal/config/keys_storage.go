@@ -7,7 +7,7 @@ var storageKeys = []key{
 	{
 		path: "storage", kind: kindSection,
 		doc: "Persistent history, stored in a file or in PostgreSQL, or read from Prometheus. " +
-			"See [History](history.md) for which one to choose.",
+			"See [History](api.md#history) for which one to choose.",
 	},
 	{path: "storage.path", kind: kindFile, flag: "storage.path", needsRestart: true, doc: "SQLite database file for the history. It is created if it does not exist."},
 	{path: "storage.enabled", kind: kindBool, def: "false", needsRestart: true, doc: "Keep history in PostgreSQL."},

@@ -15,7 +15,7 @@ var prometheusKeys = []key{
 	{
 		path: "prometheus", kind: kindSection,
 		doc: "Label conventions in your Prometheus. Metrics, rules, routes and dashboards all follow this section. " +
-			"See [Your labels](fleet.md).",
+			"See [Your labels](prometheus.md#several-clusters-and-your-own-labels).",
 	},
 	{
 		path: "prometheus.cluster_label", kind: kindText, def: promql.Cluster, check: unreservedLabel, flag: "prometheus.cluster-label", needsRestart: true,

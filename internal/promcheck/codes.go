@@ -3,7 +3,7 @@ package promcheck
 // Code identifies a kind of finding. Scripts rely on these values.
 type Code string
 
-// Each code has a row in docs/check-prometheus.md, in the same order.
+// Each code has a row in docs/prometheus.md, in the same order.
 const (
 	codeReloadFailed       Code = "reload_failed"
 	codeVersionUnsupported Code = "version_unsupported"

@@ -373,7 +373,7 @@ func TestAllFindingCodesAreDocumented(t *testing.T) {
 		return all
 	}
 
-	declared, documented := found("codes.go", `Code = "(\w+)"`), found("../../docs/check-prometheus.md", "\\| `(\\w+_\\w+)` \\|")
+	declared, documented := found("codes.go", `Code = "(\w+)"`), found("../../docs/prometheus.md", "\\| `(\\w+_\\w+)` \\|")
 	if len(declared) == 0 || !slices.Equal(declared, documented) {
 		t.Errorf("declared:\n%v\ndocumented:\n%v", declared, documented)
 	}

@@ -1,5 +1,5 @@
-# Mistakes of other rule bundles, with one test each. docs/migrating.md has the
-# list. '1x3' is 1 1 1 1.
+# Mistakes of other rule bundles, with one test each.
+# '1x3' is 1 1 1 1.
 rule_files: [../exporter/thresholds.yml, ../exporter/namesakes.yml, ../exporter/quorum.yml, ../exporter/partition.yml, ../exporter/alarms.yml, ../exporter/revision.yml, ../exporter/space.yml, ../exporter/growth.yml, ../exporter/restarts.yml, ../exporter/latency.yml, ../exporter/disk.yml, ../exporter/raft.yml, ../exporter/monitoring.yml, ../exporter/input.yml]
 group_eval_order: [etcd-monitor-thresholds, etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-partition, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-restarts, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-itself, etcd-monitor-input]
 evaluation_interval: 5m

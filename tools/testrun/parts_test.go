@@ -130,14 +130,14 @@ func TestEveryPatternInPartsFileMatchesATest(t *testing.T) {
 	}
 }
 
-func TestWorkflowsAndContributingListEveryPart(t *testing.T) {
+func TestWorkflowsAndManualListEveryPart(t *testing.T) {
 	want := ourPartition(t).names()
 	matrix := regexp.MustCompile(`part: \[(.*)\]`)
 
 	for file, list := range map[string]*regexp.Regexp{
 		".github/workflows/ci.yml":      matrix,
 		".github/workflows/release.yml": matrix,
-		"CONTRIBUTING.md":               regexp.MustCompile("(?m)^\\| `\\.ci/run (\\w+)`"),
+		"docs/development.md":           regexp.MustCompile("(?m)^\\| `\\.ci/run (\\w+)`"),
 	} {
 		text, err := os.ReadFile(filepath.Join("../..", file))
 		if err != nil {

@@ -4,7 +4,7 @@
 # installs no exporter, only what apiServer describes.
 preset: auto
 
-# Alerts and a dashboard that need only the API server's metrics. See docs/managed.md.
+# Alerts and a dashboard that need only the API server's metrics. See docs/kubernetes.md.
 apiServer:
   # The quota of etcd's database, such as 8GiB, which no metric reports. If it is set,
   # they are installed, with any preset. The preset managed requires it.
@@ -51,7 +51,7 @@ commonLabels: {}
 extraManifests: []
 
 # Who may use the port. By default, everybody who can reach it can read the metrics,
-# the status page and the API, but change nothing. See docs/access.md.
+# the status page and the API, but change nothing. See docs/security.md.
 access:
   # Secret whose files are mounted at /etc/etcd-monitor/access, for config.api.auth:
   #   api: {auth: {reading: bound, tokens_file: /etc/etcd-monitor/access/tokens, ...}}

@@ -16,7 +16,7 @@ import (
 const introduction = `# Checks
 
 This page lists the checks for etcd clusters, their hosts, logs and monitoring. ` +
-	"`check prometheus` has separate codes, which are listed in [Check your Prometheus](check-prometheus.md#checks)." + `
+	"`check prometheus` has separate codes, which are listed in [Prometheus](prometheus.md#codes-of-check-prometheus)." + `
 
 Each check has an ID that never changes. The same ID appears in ` + "`diagnose`, `explain`, `top`" + `, the status page, the API, ` +
 	"the operator, the messages of refused operations and the `code` label of `etcd_monitor_cluster_finding`. " +

@@ -60,19 +60,19 @@ func TestReloadAppliesNewPermissions(t *testing.T) {
 	})
 }
 
-// TestDocumentedWebConfigRequiresPassword serves with the web configuration that docs/access.md shows:
+// TestDocumentedWebConfigRequiresPassword serves with the web configuration that docs/security.md shows:
 // everything needs the password, except what liveness probes request.
 func TestDocumentedWebConfigRequiresPassword(t *testing.T) {
 	t.Parallel()
 	simulated.Run(t, func(t *testing.T) {
-		text, err := os.ReadFile("../../../docs/access.md")
+		text, err := os.ReadFile("../../../docs/security.md")
 		if err != nil {
 			t.Fatal(err)
 		}
 		_, after, _ := strings.Cut(string(text), "```yaml\nbasic_auth_users:")
 		users, _, ok := strings.Cut(after, "```")
 		if !ok {
-			t.Fatal("docs/access.md has no basic_auth_users")
+			t.Fatal("docs/security.md has no basic_auth_users")
 		}
 		file := filepath.Join(t.TempDir(), "web.yml")
 		write(t, file, "basic_auth_users:"+users)

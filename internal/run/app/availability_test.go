@@ -132,7 +132,7 @@ func breakInEveryWay(t *testing.T, e *etcdtest.Cluster) {
 	lasting(40*time.Second, func() { etcdtest.OK(t, e.DisarmNoSpace(ctx)) })
 }
 
-// TestSoakAvailabilityIsWhatAClientSaw makes the measurement in docs/availability.md.
+// TestSoakAvailabilityIsWhatAClientSaw makes the measurement in docs/api.md.
 func TestSoakAvailabilityIsWhatAClientSaw(t *testing.T) {
 	suite.Soak(t, "takes twenty minutes")
 	e := etcdtest.New(t, etcdtest.Options{Proxied: true})

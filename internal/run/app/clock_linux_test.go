@@ -18,7 +18,7 @@ import (
 // not look like a fault.
 func TestClockJumpsAreNotReportedAsFaults(t *testing.T) {
 	if os.Getenv("ETCD_MONITOR_STEP_CLOCK") == "" {
-		t.Skip("sets the clock of this machine: docs/writing-tests.md has its command")
+		t.Skip("sets the clock of this machine: run it with ETCD_MONITOR_STEP_CLOCK=1")
 	}
 	e := etcdtest.New(t, etcdtest.Options{})
 	s := start(t, e.Endpoints(), func(o *Options) { o.Watch.Probe.Enabled, o.Watch.Digest = true, true })

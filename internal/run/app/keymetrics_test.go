@@ -30,7 +30,7 @@ var keyAnswers = map[string]keyAnswer{
 	"How fast is the database growing?":           {filter: ">= 0", series: []int{3}},
 	"When will it be full?":                       {filter: "> 3600", series: []int{3}},
 
-	"[Availability](availability.md) over two minutes, absent while unobserved": {filter: "== 1", series: []int{1}},
+	"[Availability](api.md#availability) over two minutes, absent while unobserved": {filter: "== 1", series: []int{1}},
 
 	"99th percentile of the probes over five minutes":                    {filter: "> 0", series: []int{6}},
 	"Fraction of probes that were slow or failed, for the median member": {filter: "<= 1", series: []int{2}},
@@ -65,6 +65,10 @@ func TestManualsKeyMetricsAnswerTheirQuestions(t *testing.T) {
 	answers, counts := maps.Clone(keyAnswers), maps.Clone(seriesCounts)
 	quotedQuery := regexp.MustCompile("`(etcd_[^`]+)`")
 	for line := range strings.Lines(string(page)) {
+		if !strings.HasPrefix(line, "| ") {
+			continue
+		}
+
 		cells := strings.Split(strings.Trim(line, "| \n"), " | ")
 		queries, want := quotedQuery.FindAllStringSubmatch(line, -1), answers[cells[0]]
 		if len(queries) != len(want.series) {

@@ -316,7 +316,7 @@ func (q historyQuestion) path() string {
 }
 
 // check returns the first difference between the answer and the samples. It allows for the limits that
-// docs/history.md states, and for no others.
+// docs/api.md states, and for no others.
 func (q historyQuestion) check(h http.Handler, samples map[seriesName][]measured, moved time.Time) error {
 	code, body, _ := get(h, q.path())
 	var answer historyResponse

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -80,20 +81,26 @@ func (s debianServer) followGuide(hurry func()) {
 	reload, check, _ := strings.Cut(next(), "\n")
 	s.sh(reload)
 	s.awaitSeries(`etcd_monitor:db_size_bytes{cluster="main"}`)
+	s.awaitSeries(`count(etcd_monitor:volume_avail_bytes{cluster="main"}) == 3`)
 	s.t.Log(s.await(check))
 	s.awaitTestAlerts("relay", "sample")
 
 	// Step 5.
 	s.add(debianMonitor, next())
 	s.sh(next())
+	s.sh(next())
 	s.await(check)
 	hurry()
-	s.sendTestAlerts("ours")
 
-	// Steps 7 and 8 come before step 6, because the benchmark needs all members.
-	s.sh(next())
-	s.add(debianPrometheus, next())
+	// Steps 6 and 7.
 	s.await(next())
+	s.sendTestAlerts("ours")
+	s.sh(next())
+
+	// The benchmark comes before the real alert, because it needs all members.
+	benchmark := s.blocks("benchmarking.md", "Results in Prometheus")
+	s.add(debianPrometheus, benchmark[0])
+	s.await(benchmark[1])
 	s.sh("systemctl stop etcd3")
 	s.awaitSeries(`etcd_monitor_benchmark_last_run_success{job="etcd-monitor-benchmark", cluster="main"} == 1`)
 
@@ -144,7 +151,8 @@ func withEntries(old, added any) any {
 
 // sendTestAlerts sends the manual's test alert for two members at each severity, which is part of the cluster's name.
 func (s debianServer) sendTestAlerts(cluster string) {
-	command := s.blocks("alerting.md", "Send a test alert")[0]
+	guide := s.blocks("getting-started.md", "On a server")
+	command := guide[slices.IndexFunc(guide, func(block string) bool { return strings.Contains(block, "alert add") })]
 	for _, severity := range []string{"critical", "warning", "info"} {
 		for _, member := range []string{"a", "b"} {
 			labels := fmt.Sprintf("cluster=%s-%s member=%s", cluster, severity, member)

@@ -26,6 +26,7 @@ const debianFiles = `root=$1
 cp -r "$2/." "$root"
 cp "$3" "$root/usr/bin/etcd-monitor"
 cp "$4" "$root/usr/bin/etcd"
+cp "$5" "$root/usr/bin/node_exporter"
 install -D deploy/package/preinstall.sh "$root/srv/preinstall.sh"
 source <(sed -n '/^unit()/,/^}/p' tools/release.sh)
 unit etcd-monitor.service >"$root/usr/lib/systemd/system/etcd-monitor.service"`
@@ -49,6 +50,11 @@ for n in 1 2 3; do
     --listen-client-urls=https://10.0.0.$n:2379 --advertise-client-urls=https://10.0.0.$n:2379 \
     --client-cert-auth --trusted-ca-file=$pki/ca.pem --cert-file=$pki/client.pem --key-file=$pki/client-key.pem
 done
+
+# The root file system is an overlay, which node_exporter would skip.
+systemd-run --unit=node-exporter node_exporter --collector.disable-defaults --collector.filesystem \
+  --collector.filesystem.fs-types-exclude='^none$'
+sed -i "s/'localhost:9100'/'10.0.0.1:9100', '10.0.0.2:9100', '10.0.0.3:9100'/" /etc/prometheus/prometheus.yml
 systemctl start prometheus prometheus-alertmanager prometheus-pushgateway`
 
 // debianServer is a machine with a network of its own, three members, and Debian 12's Prometheus,
@@ -68,7 +74,7 @@ func startDebian(t *testing.T) debianServer {
 
 	root := t.TempDir()
 	place := suite.Command(t, "bash", "-ec", debianFiles, "place", root, packages,
-		buildtest.Program(t, buildtest.Exporter), etcdtest.Binary(t, "3.6"))
+		buildtest.Program(t, buildtest.Exporter), etcdtest.Binary(t, "3.6"), buildtest.Tool(t, "node_exporter"))
 	place.Dir = ".."
 	if out, err := place.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)

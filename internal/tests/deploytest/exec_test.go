@@ -16,7 +16,7 @@ import (
 // advised returns the commands that the manual runs with kubectl exec, without redirections.
 func advised(t *testing.T) (commands [][]string) {
 	t.Helper()
-	manual := append(read(t, "../docs/kubernetes.md"), read(t, "../docs/chart.md")...)
+	manual := read(t, "../docs/kubernetes.md")
 	for _, m := range regexp.MustCompile("kubectl .*exec .* -- (etcd-monitor [^>`\n]+)").FindAllSubmatch(manual, -1) {
 		commands = append(commands, strings.Fields(string(m[1])))
 	}

@@ -135,10 +135,11 @@ func blocksOf(t *testing.T, page, heading string) [][]string {
 // sendTestAlert also shows that an alert cannot notify a whole channel.
 func sendTestAlert(t *testing.T, alertmanager *alerttest.Alertmanager, to *team) {
 	t.Helper()
-	command := strings.TrimSpace(blocksOf(t, "alerting.md", "Send a test alert")[0][2])
+	guide := blocksOf(t, "getting-started.md", "On Kubernetes")
+	_, command, _ := strings.Cut(strings.TrimSpace(guide[len(guide)-1][2]), " -- ") // Alertmanager runs in no pod here.
 	command = regexp.MustCompile(`http://\S+`).ReplaceAllString(command, alertmanager.URL)
 	command = strings.Replace(command, "amtool", buildtest.Tool(t, "amtool"), 1)
-	command += " namespace=" + to.namespace + ` 'member="<!channel>"' --annotation='description="<!channel>"'`
+	command += ` 'member="<!channel>"' --annotation='description="<!channel>"'`
 	if out, err := suite.Command(t, "bash", "-c", command).CombinedOutput(); err != nil {
 		t.Fatalf("%s: %v: %s", command, err, out)
 	}
@@ -198,7 +199,7 @@ func (k *controlPlane) followGuide(t *testing.T, m *team) {
 				metrics, err := m.pod.metrics(t.Context())
 				return err == nil && strings.Contains(metrics, text)
 			})
-		case !strings.Contains(text, "docker push"):
+		case !strings.Contains(text, "docker push") && !strings.Contains(text, "alert add"):
 			for line := range strings.Lines(slackURL.ReplaceAllString(here.Replace(text), m.slack.URL+"/slack")) {
 				if !strings.Contains(line, "/proxy/metrics") {
 					_, err := k.run(t, "", strings.Fields(line)...)

@@ -185,7 +185,7 @@ func TestReleaseDebTakesOverManualInstallation(t *testing.T) {
 		t.Errorf("the history is another file: inode %s, then %s", history, now)
 	}
 
-	// This is the way back of docs/upgrading.md.
+	// The way back to the manual installation.
 	s.sh("dpkg --remove etcd-monitor && cp /srv/etcd-monitor /usr/local/bin && cp /srv/etcd-monitor.service /etc/systemd/system")
 	s.sh("systemctl daemon-reload && systemctl enable --now etcd-monitor")
 	s.seesQuorum("default")
@@ -213,7 +213,7 @@ func TestReleaseDebToleratesModifiedSystemdUnits(t *testing.T) {
 	}
 }
 
-// The manual of 0.1.0 put the configuration where the package has its own. This is the command of docs/upgrading.md.
+// A manual installation has its configuration where the package has its own. This is the command of docs/installation.md.
 func TestReleaseDebKeepsExistingConfigFile(t *testing.T) {
 	s := startServer(t, map[string]string{})
 	s.sh(`mkdir /etc/etcd-monitor && echo 'etcd: {name: earlier, endpoints: ["127.0.0.1:2379"]}' >/etc/etcd-monitor/etcd-monitor.yml`)

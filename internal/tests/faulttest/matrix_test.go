@@ -26,7 +26,7 @@ Prometheus scrapes and evaluates every 5 seconds. So that alerts that need hours
 
 * **seen** is the time from the fault until the alert's expression became true. With the original rules, that is when the alert's ` + "`for`" + ` starts. **fired** is the time until the alert fired in this test.
 * **cleared** is the time from the repair until the last alert ended.
-* **also true** lists other alerts that fired as a consequence of the fault. Alertmanager [mutes most of those warnings](notifications.md#inhibition-rules).
+* **also true** lists other alerts that fired as a consequence of the fault. Alertmanager [mutes most of those warnings](alerting.md#inhibition-rules).
 * The severity is warning unless stated otherwise.
 * Every [remediation policy](remedies.md) was on, in mode ` + "`plan`" + `. They proposed something in these cases only: %s.
 

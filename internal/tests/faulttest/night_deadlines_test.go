@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// The delays that docs/notifications.md promises, from the start of an outage until an incident is open.
+// The delays that docs/alerting.md promises, from the start of an outage until an incident is open.
 const (
 	delayIfObserved = 4 * time.Minute
 	delayIfBlind    = 9 * time.Minute

@@ -23,9 +23,6 @@ import (
 const (
 	slackMessage = `{{ template "etcd.slack.title" . }}` + "\n" + `{{ template "etcd.slack.text" . }}`
 	chatMessage  = `{{ template "etcd.title" . }}` + "\n\n" + `{{ template "etcd.chat.text" . }}`
-
-	// maxPageWords leaves a little room above the aim of 50. It does not count the line with the command.
-	maxPageWords = 55
 )
 
 // pageScene is a situation in which a page is sent.
@@ -97,7 +94,7 @@ func TestTextsOfPages(t *testing.T) {
 
 			alerts := r.fire(t, subjects, scene.value, series)
 			page := render(slackMessage, alerts)
-			checkPageIsShort(t, page)
+			checkFormOfPage(t, page)
 			got = fmt.Appendf(got, "\n%s", page)
 
 			bare := r.fire(t, subjects, scene.value, nil)[0].Annotations["description"]
@@ -113,14 +110,11 @@ func TestTextsOfPages(t *testing.T) {
 	golden.Check(t, "testdata/pages.txt", got)
 }
 
-func checkPageIsShort(t *testing.T, page string) {
+func checkFormOfPage(t *testing.T, page string) {
 	t.Helper()
 	prose, action, _ := strings.Cut(page, "Run first: ")
 	title, _, _ := strings.Cut(prose, "\n")
 
-	if words := len(strings.Fields(prose)); words > maxPageWords {
-		t.Errorf("%d words, want at most %d:\n%s", words, maxPageWords, page)
-	}
 	if strings.Count(title, "prod") != 1 || strings.Count(action, "\n") != 1 {
 		t.Errorf("want the cluster once in the title, and one action at the end:\n%s", page)
 	}

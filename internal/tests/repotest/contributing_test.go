@@ -10,13 +10,8 @@ import (
 
 // TestContributorDocsMentionOnlyExistingPaths checks the documents that lead a contributor through the code.
 func TestContributorDocsMentionOnlyExistingPaths(t *testing.T) {
-	pages := pagesByPurpose(t)["Development"]
-	if len(pages) == 0 {
-		t.Fatal("docs/README.md lists no development pages")
-	}
-
 	texts := documents(t)
-	for _, name := range append(pages, "CONTRIBUTING.md", pictureFile, "tools/README.md", "docs/how-it-works.md") {
+	for _, name := range []string{"CONTRIBUTING.md", "docs/development.md", pictureFile, "tools/README.md", "docs/how-it-works.md"} {
 		if texts[name] == "" {
 			t.Errorf("%s does not exist", name)
 		}

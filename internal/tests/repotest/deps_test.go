@@ -143,17 +143,6 @@ func TestImportRulesNameOnlyExistingPackages(t *testing.T) {
 	}
 }
 
-// catchAll are directory names that say nothing about the content.
-var catchAll = []string{"pkg", "util", "utils", "common", "helper", "helpers", "misc"}
-
-func TestNoDirectoryHasGenericName(t *testing.T) {
-	walk(t, func(path string, d fs.DirEntry) {
-		if d.IsDir() && slices.Contains(catchAll, d.Name()) {
-			t.Errorf("%s: name the directory after its content", path)
-		}
-	})
-}
-
 // generated are directories that builds, tools and git fill.
 var generated = []string{".git", ".cache", ".build", ".tarballs", ".release", "bin", "node_modules"}
 

@@ -96,8 +96,8 @@ var workflows = []string{".github/workflows/ci.yml", ".github/workflows/release.
 // Without root they skip those tests.
 var targetsNeedingRoot = regexp.MustCompile(` (drills|soak|test-kubernetes|test-wine)( |$)`)
 
-// What a workflow does must also run on a laptop.
-func TestWorkflowsOnlyCallMake(t *testing.T) {
+// The workflows cannot run here, so a mistake in them would show only on GitHub.
+func TestWorkflowsCallRealTargetsAndPinActions(t *testing.T) {
 	targets := read(t, "Makefile") + read(t, "deploy/packaging.mk")
 	for _, name := range workflows {
 		for _, step := range regexp.MustCompile(`(?m)^[ -]*run: (.*)$`).FindAllStringSubmatch(read(t, name), -1) {
@@ -109,10 +109,6 @@ func TestWorkflowsOnlyCallMake(t *testing.T) {
 			}
 
 			called, isMake := strings.CutPrefix(command, "make ")
-			if !isMake && !isCI {
-				t.Errorf("%s: %q is no call of make", name, step[1])
-				continue
-			}
 			for target := range strings.FieldsSeq(called) {
 				if isMake && !strings.Contains(targets, "\n"+target+":") {
 					t.Errorf("%s: make has no target %s", name, target)

@@ -75,13 +75,13 @@ clusters:
 
 [Configuration](configuration.md#monitoring) lists all thresholds and their flags. The limits for the native rules are written into the rule file. To change them, set ` + "`prometheus.native_limits`" + ` and render the rules again.
 
-A latency limit is exact at the bucket boundaries that the reference lists. If a limit lies between two of them, or a stricter one comes first, ` + "`check config`" + ` and the log name the limit that applies. If Prometheus stores only native histograms, probes up to 16 % faster than their limit may count as slow. [Members in distant regions](tuning.md#members-in-distant-regions) need higher limits.
+A latency limit is exact at the bucket boundaries that the reference lists. If a limit lies between two of them, or a stricter one comes first, ` + "`check config`" + ` and the log name the limit that applies. If Prometheus stores only native histograms, probes up to 16 % faster than their limit may count as slow. [Members in distant regions](performance.md#members-in-distant-regions) need higher limits.
 `
 
 var sections = []struct{ file, about string }{
 	{exporterRules, "These are the exporter's rules. They require only the exporter's metrics. Alerts based on the members' own metrics (disks, requests, watchers, memory) require the [digest](metrics.md#digest), the selection of those metrics that the exporter copies. The digest is enabled by default."},
 	{nativeRules, "These are the *native* rules. They require only the metrics that etcd itself serves (3.4 to 3.7), which Prometheus scrapes from the members or through the exporter's `/proxy`. They [replace etcd's mixin](migrating.md).\n\nGive the targets a `cluster` label, so that `up` has it too. An external label is not enough. Without the target label, the job name is used as the cluster name, and recorded series have a `job` label in place of `cluster`. Alerts for two clusters with the same job name are then merged. A member is identified by `instance`, and by `pod` or `member` if the targets have those labels. The `via` label is `proxy` for members that are scraped through the exporter.\n\nEtcdServerAlarmActive and EtcdServerCPUHigh require etcd 3.6. Before 3.7, EtcdServerGRPCRequestsSlow requires etcd to run with `--metrics=extensive`."},
-	{apiServerRules, "These rules require only the Kubernetes API server's metrics and the database quota, which you set. See [Managed control planes](managed.md). The other limits are fixed. EtcdAPIServerResourceLarge requires Kubernetes 1.34."},
+	{apiServerRules, "These rules require only the Kubernetes API server's metrics and the database quota, which you set. See [Managed control planes](kubernetes.md#managed-control-planes). The other limits are fixed. EtcdAPIServerResourceLarge requires Kubernetes 1.34."},
 	{volumeRules, "These rules require node_exporter's metrics. `render` adds them to the exporter's rules if a cluster has [a data volume](alerting.md#alert-on-disk-space). Their origin is `exporter`, and the labels `instance` and `mountpoint` identify the volume."},
 }
 

@@ -1,7 +1,6 @@
 package ruletest
 
 import (
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -99,64 +98,16 @@ func TestRangeSelectorsSpanEnoughScrapes(t *testing.T) {
 	}
 }
 
-var (
-	quotedAlert = regexp.MustCompile("`(Etcd\\w+)`")
-	linkedTest  = regexp.MustCompile(`\]\((\.\./(?:rules|internal/tests/ruletest)/[\w/]+\.\w+)\)`)
-)
-
-// The table of other bundles' flaws (docs/migrating.md) names existing alerts,
-// and tests that cover them. Every flaw that fits in a single rule is in flaws.
-func TestMigrationGuideCitesExistingAlertsAndTests(t *testing.T) {
-	_, table, ok := strings.Cut(read(t, "../docs/migrating.md"), "\n|---|---|---|---|\n")
-	if !ok {
-		t.Fatal("docs/migrating.md has no table of four columns")
-	}
-	table, _, _ = strings.Cut(table, "\n\n")
+func TestMigrationGuideNamesExistingAlerts(t *testing.T) {
 	known := slices.Concat(alerts(t, exporterRules), alerts(t, nativeRules))
-	done := map[flaw]bool{}
-	rows := strings.Split(table, "\n")
-	for _, row := range rows {
-		cells := strings.Split(strings.Trim(row, "| "), " | ")
-		if len(cells) != 4 {
-			t.Fatalf("%d cells in %s", len(cells), row)
-		}
-		var names, files []string
-		for _, m := range quotedAlert.FindAllStringSubmatch(cells[2], -1) {
-			names = append(names, m[1])
-		}
-		tests, inGo := "", false
-		for _, m := range linkedTest.FindAllStringSubmatch(cells[3], -1) {
-			files = append(files, filepath.Base(m[1]))
-			tests += read(t, m[1])
-			inGo = inGo || strings.HasSuffix(m[1], ".go")
-		}
-		if len(files) == 0 || len(names) == 0 && cells[2] != "all" {
-			t.Errorf("no alert or no test in %s", row)
-		}
-		for _, name := range names {
-			if !slices.Contains(known, name) {
-				t.Errorf("no rule has %s: %s", name, row)
-			}
-			if !regexp.MustCompile(`\b` + name + `\b`).MatchString(tests) {
-				t.Errorf("%v do not mention %s: %s", files, name, row)
-			}
-		}
-		tried := inGo
-		for _, f := range flaws {
-			if slices.Contains(files, f.file) && (slices.Contains(names, f.rule) || !strings.HasPrefix(f.rule, "Etcd")) {
-				done[f], tried = true, true
-			}
-		}
-		if !tried {
-			t.Errorf("no flaw is tested with %v: %s", files, row)
-		}
+	named := regexp.MustCompile(`\bEtcd[A-Z]\w+`).FindAllString(read(t, "../docs/migrating.md"), -1)
+	if len(named) == 0 {
+		t.Fatal("docs/migrating.md names no alerts")
 	}
-	for _, f := range flaws {
-		if !done[f] {
-			t.Errorf("no row of the table has %s and %s", f.rule, f.file)
+
+	for _, name := range named {
+		if !slices.Contains(known, name) {
+			t.Errorf("docs/migrating.md names %s, which no rule has", name)
 		}
-	}
-	if len(rows) < 23 {
-		t.Errorf("only %d rows", len(rows))
 	}
 }

@@ -116,7 +116,7 @@ func TestProbeTargetsThatNeverWorkedAreReported(t *testing.T) {
 		steady = targetLife{metrics: "1x30", up: "1x30"}
 		never  = targetLife{metrics: "_", up: "0x30"}
 	)
-	manual := regexp.MustCompile(`job_name: (\S+)\n +metrics_path: /probe`).FindStringSubmatch(read(t, "../docs/tuning.md"))
+	manual := regexp.MustCompile(`job_name: (\S+)\n +metrics_path: /probe`).FindStringSubmatch(read(t, "../docs/prometheus.md"))
 	if manual == nil {
 		t.Fatal("the manual has no job for /probe")
 	}

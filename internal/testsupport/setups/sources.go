@@ -14,7 +14,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-const tuningPage = "docs/tuning.md"
+const tuningPage = "docs/performance.md"
 
 // readSources reads the settings from the repository. The chart's settings come first, so that All combines
 // them with a single voter and the shortest scrape interval. That combination has the fewest probes per

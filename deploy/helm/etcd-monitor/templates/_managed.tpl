@@ -51,5 +51,5 @@ There are no alerts yet, and the dashboard is empty, until your Prometheus loads
   etcd-monitor render rules apiserver --quota={{ include "etcd-monitor.quota" . }}
 {{- end }}
 
-What cannot be known this way: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/managed.md
+What cannot be known this way: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/kubernetes.md#managed-control-planes
 {{- end }}
