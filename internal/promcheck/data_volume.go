@@ -63,7 +63,10 @@ func (j *judgement) judgeVolumes() {
 
 	// If this server evaluates no bundled rules at all, judgeRules has said so.
 	if loaded := filter(j.rules.value, j.volumes.set.owns); len(loaded) > 0 || len(j.report.Rules) > 0 {
-		j.compareRules(j.volumes.set, j.volumes.set.rules[0].rejoin(loaded))
+		for _, r := range j.volumes.set.rules {
+			loaded = r.rejoin(loaded)
+		}
+		j.compareRules(j.volumes.set, loaded)
 	}
 
 	if j.volumes.err != nil {
@@ -85,7 +88,7 @@ func (j *judgement) judgeVolumes() {
 }
 
 // rejoin returns the loaded rules with r in one piece, if they have it in several. `render prometheusrule` divides
-// the rule that has a term for each cluster if that is too large for one object.
+// the rules that have a term for each cluster if they are too large for one object.
 func (r *rule) rejoin(loaded []loadedRule) []loadedRule {
 	isPart := func(l loadedRule) bool { return l.Name == r.name() }
 	parts := filter(loaded, isPart)
@@ -98,7 +101,7 @@ func (r *rule) rejoin(loaded []loadedRule) []loadedRule {
 
 	want := r.normalForms.Exact
 	slices.SortFunc(terms, func(a, b string) int { return strings.Index(want, a) - strings.Index(want, b) })
-	if strings.Join(terms, " or ") != want {
+	if len(parts) < 2 || strings.Join(terms, " or ") != want {
 		return loaded
 	}
 

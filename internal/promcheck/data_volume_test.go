@@ -53,12 +53,14 @@ func TestVolumeRuleMayBeLoadedInParts(t *testing.T) {
 		f.load(ofAPIServer+1, nil)
 		f.volumes.matched = [][]sample{{{}}, {{}}}
 
-		whole := *f.loaded("etcd_monitor:volume_avail_bytes")
-		f.rules.value = filter(f.rules.value, func(l loadedRule) bool { return l.Name != whole.Name })
-		for i := range strings.FieldsSeq(order) {
-			part := whole
-			part.Query = strings.Split(whole.Query, "\nor ")[i[0]-'0']
-			f.rules.value = append(f.rules.value, part)
+		for _, record := range []string{"etcd_monitor:volume_avail_bytes", "etcd_monitor:volume_inodes_free_ratio"} {
+			whole := *f.loaded(record)
+			f.rules.value = filter(f.rules.value, func(l loadedRule) bool { return l.Name != record })
+			for i := range strings.FieldsSeq(order) {
+				part := whole
+				part.Query = strings.Split(whole.Query, "\nor ")[i[0]-'0']
+				f.rules.value = append(f.rules.value, part)
+			}
 		}
 
 		if r := judge(f, nil); codes(r) != want {
