@@ -24,15 +24,17 @@ var settingsFiles = []string{
 	"prometheus/remote-write.yml", "prometheus/federate.yml", "grafana/provisioning/dashboards/etcd-monitor.yml",
 }
 
+// diskSizeMetric is the series with which the chart's _disks.tpl tells a pull of images from a disk that is filling.
+const diskSizeMetric = "node_filesystem_size_bytes"
+
 func (b Bundle) renderSettings() ([]File, error) {
-	sets := b.RuleSets()
-	if len(b.Config.DataVolumes()) > 0 {
-		sets = append(slices.Clip(sets), rulefile.DataVolume)
-	}
-	series, err := promcheck.Series(sets...)
+	// The chart's presets have disk alerts without a data_volume, so the filters always keep their series.
+	series, err := promcheck.Series(append(slices.Clip(b.RuleSets()), rulefile.DataVolume)...)
 	if err != nil {
 		return nil, err
 	}
+	series = append(series, diskSizeMetric)
+	slices.Sort(series)
 
 	files := make([]File, len(settingsFiles))
 	for i, name := range settingsFiles {
