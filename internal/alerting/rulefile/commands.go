@@ -3,7 +3,6 @@ package rulefile
 import (
 	"bytes"
 	"fmt"
-	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
@@ -24,16 +23,6 @@ const (
 // YAML, a colon is special only before a space. Spaces within the argument are escaped, so only a colon at
 // its end needs to be matched.
 var specialChars = lazyregexp.New(`[^\w/.:-]+|:$`)
-
-// withConfigFile replaces the configuration path in the commands that the alerts suggest.
-func withConfigFile(rules []byte, path string) []byte {
-	return replaceWord(rules, defaultConfigPath, path)
-}
-
-// withExporterURL replaces the exporter's URL in the commands that the alerts suggest.
-func withExporterURL(rules []byte, base string) []byte {
-	return replaceWord(rules, defaultExporterURL+eventsPath, strings.TrimSuffix(base, "/")+eventsPath)
-}
 
 // replaceWord replaces an argument in the alerts' commands. It escapes the replacement so that the shell,
 // YAML and templates all treat it as literal text.

@@ -8,6 +8,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/alerting/yamlnode"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
@@ -18,22 +19,12 @@ func (o Options) WithCustomRules(changes []config.CustomRule) Options {
 	return o
 }
 
-// applyCustomRules applies a site's changes to the alerts of a rule file. The chart's _custom.tpl does the same,
-// and a test compares the two.
-func applyCustomRules(file []byte, changes []config.CustomRule) ([]byte, error) {
-	return editRules(file, func(rule *yaml.Node) bool {
-		name, severity := yamlnode.Text(rule, "alert"), severityOf(rule)
-		for _, change := range changes {
-			if change.Alert.Name == name && change.Alert.Severity == severity {
-				customize(rule, change)
-				return !change.Off
-			}
-		}
-		return true
-	})
-}
+// applyCustomRules applies a site's change to a rule, and returns false if the rule is turned off. The chart's
+// _custom.tpl does the same, and a test compares the two.
+func applyCustomRules(rule *yaml.Node, changes []config.CustomRule) (keep bool) {
+	name, severity := yamlnode.Text(rule, "alert"), severityOf(rule)
+	change := lists.First(changes, func(c config.CustomRule) bool { return c.Alert.Name == name && c.Alert.Severity == severity })
 
-func customize(rule *yaml.Node, change config.CustomRule) {
 	if change.For != "" {
 		yamlnode.Set(rule, "for", change.For)
 	}
@@ -50,6 +41,7 @@ func customize(rule *yaml.Node, change config.CustomRule) {
 
 	setQuoted(labels, change.Labels)
 	setQuoted(yamlnode.Get(rule, "annotations"), change.Annotations)
+	return !change.Off
 }
 
 // setQuoted adds a site's texts to a mapping. It quotes them, because kubectl reads words such as "yes" and

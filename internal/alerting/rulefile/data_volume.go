@@ -1,7 +1,6 @@
 package rulefile
 
 import (
-	"bytes"
 	"fmt"
 	"io/fs"
 	"slices"
@@ -39,41 +38,26 @@ func (o Options) WithDataVolumes(volumes []config.DataVolume) Options {
 	return o
 }
 
-// appendVolumeRules adds the DataVolume rules to the text of a rule file.
-func appendVolumeRules(text []byte, files fs.FS, o Options) ([]byte, error) {
-	added, err := Render(files, DataVolume, o)
+// volumeExpressions returns the expressions of the DataVolume rules that depend on the clusters, by their names.
+func volumeExpressions(files fs.FS, o Options) (map[string]string, error) {
+	top, err := readWithPlaceholders(files, DataVolume)
 	if err != nil {
 		return nil, err
 	}
 
-	_, groups, _ := bytes.Cut(added, []byte("\ngroups:\n"))
-	return slices.Concat(text, []byte("\n"), groups), nil
-}
-
-// applyVolumes puts the clusters' volumes into the rendered DataVolume rules. It must be the last step, so that
-// nothing rewrites a selector or a name.
-func applyVolumes(text []byte, files fs.FS, o Options) ([]byte, error) {
-	forms, err := expressionForms(files, DataVolume)
-	if err != nil {
-		return nil, err
-	}
-
-	// node_exporter's targets need not agree with etcd's on a kept label, so volumes and databases are
-	// joined by the cluster's name alone.
-	byName := promql.Site{ClusterLabel: o.Site.ClusterLabel}
-	expressions := map[string]string{noRoomAlert: byName.Fill(forms[noRoomAlert])}
-
-	for _, record := range volumeRecords {
-		terms := lists.Map(o.volumes, func(volume config.DataVolume) string { return volumeTerm(forms[record], volume, o.Site) })
-		expressions[record] = union(terms)
-	}
-
-	return editRules(text, func(rule *yaml.Node) bool {
-		if expr, ok := expressions[nameOf(rule)]; ok {
-			yamlnode.Get(rule, "expr").Value = expr
+	expressions := map[string]string{}
+	for _, rule := range rulesOf(top) {
+		switch name, form := nameOf(rule), yamlnode.Text(rule, "expr"); {
+		case slices.Contains(volumeRecords, name):
+			terms := lists.Map(o.volumes, func(volume config.DataVolume) string { return volumeTerm(form, volume, o.Site) })
+			expressions[name] = union(terms)
+		case name == noRoomAlert:
+			// node_exporter's targets need not agree with etcd's on a kept label, so volumes and databases are
+			// joined by the cluster's name alone.
+			expressions[name] = promql.Site{ClusterLabel: o.Site.ClusterLabel}.Fill(form)
 		}
-		return true
-	})
+	}
+	return expressions, nil
 }
 
 // longestChain is the number of terms that union joins without parentheses.
@@ -91,22 +75,6 @@ func union(terms []string) string {
 // termsOf undoes union. Each term is a call whose last argument is a string.
 func termsOf(expr string) []string {
 	return lists.Map(strings.Split(expr, volumeSeparator), func(term string) string { return strings.Trim(term, "()") + ")" })
-}
-
-// expressionForms returns the expressions of a rule file with slots for a site's labels, by the names of their rules.
-func expressionForms(files fs.FS, name string) (map[string]string, error) {
-	top, err := readWithPlaceholders(files, name)
-	if err != nil {
-		return nil, err
-	}
-
-	forms := map[string]string{}
-	for _, group := range yamlnode.Items(yamlnode.Get(top, "groups")) {
-		for _, rule := range yamlnode.Items(yamlnode.Get(group, "rules")) {
-			forms[nameOf(rule)] = yamlnode.Text(rule, "expr")
-		}
-	}
-	return forms, nil
 }
 
 func nameOf(rule *yaml.Node) string {
@@ -132,22 +100,4 @@ func volumeTerm(form string, volume config.DataVolume, site promql.Site) string 
 // quoteReplacement quotes a text for label_replace, which would take a $ for a reference to a capture group.
 func quoteReplacement(text string) string {
 	return fmt.Sprintf("%+q", strings.ReplaceAll(text, "$", "$$"))
-}
-
-// withVolumeObject returns the Exporter rules as PrometheusRule objects, followed by those of the DataVolume rules.
-// They never share an object, because the latter grow with the number of clusters.
-func (m Manifest) withVolumeObject(files fs.FS, o Options) ([]byte, error) {
-	objects, err := m.renderObjects(files, Exporter, o.WithDataVolumes(nil))
-	if err != nil {
-		return nil, err
-	}
-
-	if m.Name != "" {
-		m.Name += "-" + DataVolume
-	}
-	added, err := m.renderObjects(files, DataVolume, o)
-	if err != nil {
-		return nil, err
-	}
-	return slices.Concat(objects, []byte("---\n"), added), nil
 }

@@ -12,12 +12,19 @@ import (
 // WatchdogAlert is the name of the dead man's switch, the only alert of severity none that may have a receiver.
 const WatchdogAlert = "EtcdMonitorWatchdog"
 
-// withoutHelpers removes the helper alerts (severity none) from a rule file, along with any groups that become empty.
-func withoutHelpers(file []byte, keepWatchdog bool) ([]byte, error) {
-	return editRules(file, func(rule *yaml.Node) bool {
-		alert := yamlnode.Text(rule, "alert")
-		return alert == "" || alert == WatchdogAlert && keepWatchdog || severityOf(rule) != "none"
-	})
+// omitsHelper reports whether a rule is a helper alert (severity none) that the site does without.
+func (o Options) omitsHelper(rule *yaml.Node) bool {
+	alert := yamlnode.Text(rule, "alert")
+	isWanted := !o.NoHelpers || alert == WatchdogAlert && o.Watchdog
+	return alert != "" && severityOf(rule) == "none" && !isWanted
+}
+
+// rulesOf returns the rules in all groups of a file.
+func rulesOf(top *yaml.Node) (all []*yaml.Node) {
+	for _, group := range yamlnode.Items(yamlnode.Get(top, "groups")) {
+		all = append(all, yamlnode.Items(yamlnode.Get(group, "rules"))...)
+	}
+	return all
 }
 
 func severityOf(rule *yaml.Node) string {

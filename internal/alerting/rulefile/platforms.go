@@ -105,17 +105,8 @@ func (p clustersByPlatform) needOwnCommands() bool {
 	return false
 }
 
-// apply adapts the commands of a rule file. The chart's _commands.tpl does the same with a table that
+// adapt changes the command in an alert's annotations. The chart's _commands.tpl does the same with a table that
 // is generated from [SubstituteOn], and a test compares the two.
-func (p clustersByPlatform) apply(file []byte, clusterLabel string) ([]byte, error) {
-	return editRules(file, func(rule *yaml.Node) bool {
-		if annotations := yamlnode.Get(rule, "annotations"); annotations != nil {
-			p.adapt(annotations, clusterLabel)
-		}
-		return true
-	})
-}
-
 func (p clustersByPlatform) adapt(annotations *yaml.Node, clusterLabel string) {
 	host, onMember := strings.CutSuffix(yamlnode.Text(annotations, "run_on"), asRoot)
 	if !onMember {

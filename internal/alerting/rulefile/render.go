@@ -3,10 +3,15 @@
 package rulefile
 
 import (
+	"bytes"
 	"fmt"
 	"io/fs"
+	"slices"
 	"strings"
 
+	"go.yaml.in/yaml/v4"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/alerting/yamlnode"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
@@ -49,49 +54,63 @@ type Options struct {
 // Render returns a rule file for Prometheus.
 func Render(files fs.FS, name string, o Options) ([]byte, error) {
 	text, err := renderFile(files, name, o)
-	switch {
-	case err != nil || len(o.volumes) == 0:
+	if err != nil || name != Exporter || len(o.volumes) == 0 {
 		return text, err
-	case name == Exporter:
-		return appendVolumeRules(text, files, o)
-	case name == DataVolume:
-		return applyVolumes(text, files, o)
 	}
-	return text, nil
+
+	ofVolumes, err := renderFile(files, DataVolume, o)
+	_, groups, _ := bytes.Cut(ofVolumes, []byte("\ngroups:\n"))
+	return slices.Concat(text, []byte("\n"), groups), err
 }
 
 func renderFile(files fs.FS, name string, o Options) ([]byte, error) {
-	text, err := readBundled(files, name)
-	if !o.Site.IsDefault() || o.StatusPage != "" {
-		text, err = renderForSite(files, name, o.Site, o.StatusPage)
-	}
-	if err == nil && o.NoHelpers {
-		text, err = withoutHelpers(text, o.Watchdog)
-	}
+	text, err := readForSite(files, name, o.Site, o.StatusPage)
 	if err != nil {
 		return nil, err
 	}
+	if text, err = o.replaceTexts(text); err != nil {
+		return nil, err
+	}
 
+	var ofVolumes map[string]string
+	if name == DataVolume && len(o.volumes) > 0 {
+		if ofVolumes, err = volumeExpressions(files, o); err != nil {
+			return nil, err
+		}
+	}
+
+	adaptsCommands := (name == Native || name == DataVolume) && o.platforms.needOwnCommands()
+	if !o.NoHelpers && !adaptsCommands && ofVolumes == nil && len(o.customRules) == 0 {
+		return text, nil
+	}
+
+	// The site's own texts, names and selectors go in last, so that nothing is replaced in them.
+	return editRules(text, func(rule *yaml.Node) bool {
+		if adaptsCommands {
+			o.platforms.adapt(yamlnode.Get(rule, "annotations"), o.Site.Label())
+		}
+		keep := !o.omitsHelper(rule) && applyCustomRules(rule, o.customRules)
+		if expr, ok := ofVolumes[nameOf(rule)]; ok {
+			yamlnode.Get(rule, "expr").Value = expr
+		}
+		return keep
+	})
+}
+
+// replaceTexts puts the site's paths, addresses and quotas into a rule file.
+func (o Options) replaceTexts(text []byte) ([]byte, error) {
 	if o.ConfigFile != "" {
-		text = withConfigFile(text, o.ConfigFile)
+		text = replaceWord(text, defaultConfigPath, o.ConfigFile)
 	}
 	if o.ExporterURL != "" {
-		text = withExporterURL(text, o.ExporterURL)
-	}
-	text, err = o.Links.replace(text)
-	if err == nil && len(o.Quotas) > 0 {
-		text, err = o.Quotas.Apply(text)
-	}
-	runsOnMembers := name == Native || name == DataVolume
-	if err == nil && runsOnMembers && o.platforms.needOwnCommands() {
-		text, err = o.platforms.apply(text, o.Site.Label())
-	}
-	if err != nil || len(o.customRules) == 0 {
-		return text, err
+		text = replaceWord(text, defaultExporterURL+eventsPath, strings.TrimSuffix(o.ExporterURL, "/")+eventsPath)
 	}
 
-	// This comes last, so that the replacements above cannot alter the site's own texts.
-	return applyCustomRules(text, o.customRules)
+	text, err := o.Links.replace(text)
+	if err != nil || len(o.Quotas) == 0 {
+		return text, err
+	}
+	return o.Quotas.Apply(text)
 }
 
 // FileName returns the conventional file name for a rule set, or "" if the set is unknown.

@@ -1,6 +1,7 @@
 package rulefile
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -46,8 +47,12 @@ func Form(files fs.FS, name string) ([]byte, error) {
 	return yamlnode.Dump(top)
 }
 
-// renderForSite returns a rule file with the labels and limits of a site.
-func renderForSite(files fs.FS, name string, site promql.Site, statusPage string) ([]byte, error) {
+// readForSite returns a rule file with the labels and limits of a site.
+func readForSite(files fs.FS, name string, site promql.Site, statusPage string) ([]byte, error) {
+	if site.IsDefault() && statusPage == "" {
+		return readBundled(files, name)
+	}
+
 	top, err := readWithPlaceholders(files, name)
 	if err != nil {
 		return nil, err
@@ -80,21 +85,16 @@ func readWithPlaceholders(files fs.FS, name string) (*yaml.Node, error) {
 	}
 
 	top := doc.Content[0]
-	for _, group := range yamlnode.Items(yamlnode.Get(top, "groups")) {
-		for _, rule := range yamlnode.Items(yamlnode.Get(group, "rules")) {
-			if err := errors.Join(parameterizeExpr(name, rule), parameterizeAnnotations(name, rule)); err != nil {
-				return nil, fmt.Errorf("%s:%d: %w", FileName(name), rule.Line, err)
-			}
+	for _, rule := range rulesOf(top) {
+		if err := errors.Join(parameterizeExpr(name, rule), parameterizeAnnotations(name, rule)); err != nil {
+			return nil, fmt.Errorf("%s:%d: %w", FileName(name), rule.Line, err)
 		}
 	}
 	return top, nil
 }
 
 func parameterizeExpr(name string, rule *yaml.Node) (err error) {
-	id := yamlnode.Text(rule, "record")
-	if id == "" {
-		id = yamlnode.Text(rule, "alert") + " " + yamlnode.Text(yamlnode.Get(rule, "labels"), "severity")
-	}
+	id := cmp.Or(yamlnode.Text(rule, "record"), yamlnode.Text(rule, "alert")+" "+severityOf(rule))
 	options := promql.Options{Native: name == Native, Limits: map[string]float64{}}
 	for _, limit := range config.NativeLimits() {
 		if slices.Contains(rulesByLimit[limit.Name], id) {
