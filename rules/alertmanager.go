@@ -23,9 +23,9 @@ func Alertmanager(a config.Alerts, o DeliveryOptions) (*Delivery, error) {
 }
 
 // Templates returns the bundled Alertmanager templates, keyed by file name.
-func Templates() (map[string][]byte, error) { return routing.Templates(files) }
+func Templates() (map[string][]byte, error) { return RenderTemplates(promql.Site{}) }
 
 // RenderTemplates is like Templates, but adapts the templates to the site's labels.
 func RenderTemplates(site promql.Site) (map[string][]byte, error) {
-	return routing.RenderTemplates(files, site)
+	return routing.Templates(files, site)
 }

@@ -1,8 +1,6 @@
 package routing
 
 import (
-	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -29,47 +27,41 @@ const inhibitionsHeader = `# Optional: add these to the inhibit_rules of your Al
 // the bundled alerts, and the receivers, inhibition rules and templates that it needs. templates is the glob
 // pattern with which that Alertmanager finds the template files.
 func (d *Delivery) Additions(templates string) ([]byte, error) {
-	top, err := d.parseConfig()
-	if err != nil {
-		return nil, err
-	}
+	top := yamlnode.Clone(d.root)
 
 	route := yamlnode.Mapping("matchers", matchersNode(bundledAlertMatchers...))
 	route.Content = append(route.Content, yamlnode.Get(top, "route").Content...)
-	yamlnode.Descend(route, func(n *yaml.Node) {
-		n.HeadComment = "" // These comments apply only to the root route of a complete file.
-		switch {
-		case n.Kind == yaml.AliasNode:
-			n.Value = namePrefix + n.Value
-		case n.Anchor != "":
-			n.Anchor = namePrefix + n.Anchor
-		}
-	})
+	prepareCopy(route, func(anchor string) string { return namePrefix + anchor })
 	prefixReferences(route)
 
-	for _, receiver := range yamlnode.Items(yamlnode.Get(top, "receivers")) {
-		if !slices.Contains(d.customReceivers, yamlnode.Text(receiver, "name")) {
+	receivers := yamlnode.Get(top, "receivers")
+	for _, receiver := range receivers.Content {
+		if !slices.Contains(d.alerts.CustomRoutes().Defined, yamlnode.Text(receiver, "name")) {
 			detachFromGlobal(receiver, yamlnode.Get(top, "global"))
 		}
 		prefixName(receiver, "name")
 	}
 
-	return d.withTemplates(top, yamlnode.Sequence(route), yamlnode.Get(top, "receivers"), templates)
+	return d.dumpAdditions(top, yamlnode.Sequence(route), receivers, templates)
 }
 
-// withTemplates returns additions that consist of the given entries, the templates, and the inhibition rules and
-// time intervals in top.
-func (d *Delivery) withTemplates(top, routes, receivers *yaml.Node, templates string) ([]byte, error) {
+// dumpAdditions returns additions that consist of the given entries and the inhibition rules in top. Unless templates
+// is "", they also have the templates, and the time intervals in top.
+func (d *Delivery) dumpAdditions(top, routes, receivers *yaml.Node, templates string) ([]byte, error) {
 	additions := yamlnode.Mapping("route", yamlnode.Mapping("routes", routes), "receivers", receivers,
-		"inhibit_rules", yamlnode.Get(top, "inhibit_rules"), "templates", yamlnode.List(templates))
+		"inhibit_rules", yamlnode.Get(top, "inhibit_rules"))
+	additions.HeadComment = withRequirements(additionsHeader, d.Requirements)
+	if templates == "" {
+		return yamlnode.Dump(additions)
+	}
+
+	yamlnode.Set(additions, "templates", yamlnode.List(templates))
 	if intervals := yamlnode.Get(top, "time_intervals"); intervals != nil {
 		for _, interval := range intervals.Content {
 			prefixName(interval, "name")
 		}
 		yamlnode.Set(additions, "time_intervals", intervals)
 	}
-
-	additions.HeadComment = withRequirements(additionsHeader, d.Requirements)
 	return yamlnode.Dump(additions)
 }
 
@@ -77,7 +69,8 @@ func (d *Delivery) withTemplates(top, routes, receivers *yaml.Node, templates st
 // that shared routes are prefixed once.
 func prefixReferences(route *yaml.Node) {
 	prefixName(route, "receiver")
-	for _, name := range slices.Concat(intervalsOf(route)) {
+	active, muted := yamlnode.Get(route, "active_time_intervals"), yamlnode.Get(route, "mute_time_intervals")
+	for _, name := range slices.Concat(yamlnode.Items(active), yamlnode.Items(muted)) {
 		name.SetString(namePrefix + name.Value)
 	}
 
@@ -103,75 +96,6 @@ func detachFromGlobal(receiver, global *yaml.Node) {
 	}
 	inheritGlobal(global, "smtp_", yamlnode.Get(receiver, "email_configs"))
 	inheritGlobal(global, "slack_", yamlnode.Get(receiver, "slack_configs"))
-}
-
-// Mutes is like Additions, but for users who deliver the bundled alerts with their own routes and receivers.
-// Its routes only call the dead man's switch, if one is configured, and discard the other helper alerts, which
-// exist to inhibit other alerts.
-func (d *Delivery) Mutes() ([]byte, error) {
-	top, err := d.parseConfig()
-	if err != nil {
-		return nil, err
-	}
-
-	routes, receivers := watchdogEntries(top)
-	routes = append(routes, discardHelpers())
-	receivers = append(receivers, yamlnode.Mapping("name", namePrefix+"nobody"))
-	return d.withInhibitions(top, routes, receivers)
-}
-
-func discardHelpers() *yaml.Node {
-	helpers := matchersNode(append(slices.Clone(bundledAlertMatchers), `severity = "none"`)...)
-	return yamlnode.Mapping("matchers", helpers, "receiver", namePrefix+"nobody")
-}
-
-// Inhibitions returns only the inhibition rules, and the entries for the dead man's switch if one is configured.
-// It replaces Mutes for rules rendered without helper alerts, which need no route.
-func (d *Delivery) Inhibitions() ([]byte, error) {
-	top, err := d.parseConfig()
-	if err != nil {
-		return nil, err
-	}
-	if routes, receivers := watchdogEntries(top); len(routes) > 0 {
-		return d.withInhibitions(top, routes, receivers)
-	}
-
-	additions := yamlnode.Mapping("inhibit_rules", yamlnode.Get(top, "inhibit_rules"))
-	additions.HeadComment = inhibitionsHeader
-	return yamlnode.Dump(additions)
-}
-
-// withInhibitions returns additions that consist of the given entries and the inhibition rules in top.
-func (d *Delivery) withInhibitions(top *yaml.Node, routes, receivers []*yaml.Node) ([]byte, error) {
-	additions := yamlnode.Mapping("route", yamlnode.Mapping("routes", yamlnode.Sequence(routes...)),
-		"receivers", yamlnode.Sequence(receivers...), "inhibit_rules", yamlnode.Get(top, "inhibit_rules"))
-	additions.HeadComment = withRequirements(additionsHeader, d.Requirements)
-	return yamlnode.Dump(additions)
-}
-
-// watchdogEntries returns the route and receiver for alerts.watchdog_url_file, or nothing if that is not set.
-func watchdogEntries(top *yaml.Node) (routes, receivers []*yaml.Node) {
-	pick := func(list *yaml.Node, key string) []*yaml.Node {
-		for _, entry := range yamlnode.Items(list) {
-			if yamlnode.Text(entry, key) == "watchdog" {
-				yamlnode.Set(entry, key, namePrefix+"watchdog")
-				return []*yaml.Node{entry}
-			}
-		}
-		return nil
-	}
-	return pick(yamlnode.Get(yamlnode.Get(top, "route"), "routes"), "receiver"), pick(yamlnode.Get(top, "receivers"), "name")
-}
-
-func (d *Delivery) parseConfig() (*yaml.Node, error) {
-	var doc yaml.Node
-	if err := yaml.Unmarshal(d.Config, &doc); err != nil {
-		return nil, fmt.Errorf("parse the Alertmanager configuration: %w", err)
-	}
-	if len(doc.Content) == 0 || yamlnode.Get(doc.Content[0], "route") == nil {
-		return nil, errors.New("the Alertmanager configuration has no route")
-	}
-	return doc.Content[0], nil
 }
 
 // inheritGlobal copies a channel's global settings into each of its receiver configs, because the global

@@ -6,35 +6,48 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/alerting/yamlnode"
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 const copyComment = `# Alertmanager does not fall back to your default receiver after a copy, so this route inherits it.
 # Move it after your own routes, so that it gets only the alerts that they do not take.`
 
-// CustomAdditions returns the additions for a site that has custom routes but no channel: those of Mutes, or of
-// Inhibitions if it has no helper alerts, and the custom routes.
-func (d *Delivery) CustomAdditions(a config.Alerts, templates string, hasHelpers bool) ([]byte, error) {
-	top, err := d.parseConfig()
-	if err != nil {
-		return nil, err
+// AdditionsWithoutChannel is like Additions, for a site whose own routes and receivers deliver the bundled alerts.
+// Its routes call the dead man's switch, discard the other helper alerts, and then try the custom routes. If the site
+// has none of these, only the inhibition rules remain.
+func (d *Delivery) AdditionsWithoutChannel(templates string, hasHelpers bool) ([]byte, error) {
+	top := yamlnode.Clone(d.root)
+	root, used := yamlnode.Get(top, "route"), d.alerts.CustomRoutes().Used
+	if len(used) == 0 {
+		templates = ""
 	}
 
-	routes, receivers := watchdogEntries(top)
+	routes := lists.Filter(childRoutes(root), func(route *yaml.Node) bool { return yamlnode.Text(route, "receiver") == "watchdog" })
 	if hasHelpers {
-		routes = append(routes, discardHelpers())
+		helpers := matchersNode(append(slices.Clone(bundledAlertMatchers), `severity = "none"`)...)
+		routes = append(routes, yamlnode.Mapping("matchers", helpers, "receiver", "nobody"))
 	}
-	custom := d.gaps.releasePages(customList(a, "routes"))
-	routes = append(routes, confinedRoutes(custom, yamlnode.Get(yamlnode.Get(top, "route"), "group_by"))...)
+	custom := d.gaps.releasePages(customList(d.alerts, "routes"))
+	routes = append(routes, confinedRoutes(custom, yamlnode.Get(root, "group_by"))...)
+	for _, route := range routes {
+		prefixReferences(route)
+	}
 
+	if len(routes) == 0 {
+		additions := yamlnode.Mapping("inhibit_rules", yamlnode.Get(top, "inhibit_rules"))
+		additions.HeadComment = inhibitionsHeader
+		return yamlnode.Dump(additions)
+	}
+
+	receivers := yamlnode.Sequence()
 	for _, receiver := range yamlnode.Items(yamlnode.Get(top, "receivers")) {
 		name := yamlnode.Text(receiver, "name")
-		if slices.Contains(a.CustomRoutes().Used, name) || name == "nobody" && hasHelpers {
+		if slices.Contains(used, name) || name == "watchdog" || name == "nobody" && hasHelpers {
 			prefixName(receiver, "name")
-			receivers = append(receivers, receiver)
+			receivers.Content = append(receivers.Content, receiver)
 		}
 	}
-	return d.withTemplates(top, yamlnode.Sequence(routes...), yamlnode.Sequence(receivers...), templates)
+	return d.dumpAdditions(top, yamlnode.Sequence(routes...), receivers, templates)
 }
 
 // confinedRoutes returns the custom routes as siblings of the site's own, limited to the bundled alerts. A common
@@ -56,7 +69,6 @@ func confinedRoutes(routes []*yaml.Node, groupBy *yaml.Node) []*yaml.Node {
 		if yamlnode.Get(route, "group_by") == nil {
 			yamlnode.Set(route, "group_by", yamlnode.Expand(groupBy))
 		}
-		prefixReferences(route)
 	}
 	return append(routes, defaults...)
 }

@@ -24,7 +24,7 @@ receivers: [{name: dba, `+hook+`}]`+office)
 	etcdtest.OK(t, err)
 
 	for hasHelpers, helperGoesTo := range map[bool]string{true: "etcd-nobody", false: "chat"} {
-		text, err := d.CustomAdditions(c.Alerts(), "*.tmpl", hasHelpers)
+		text, err := d.AdditionsWithoutChannel("*.tmpl", hasHelpers)
 		etcdtest.OK(t, err)
 
 		file := decode(t, text)

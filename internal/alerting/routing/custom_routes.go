@@ -77,38 +77,36 @@ func (r *renderer) confineMailSettings(bundled []*yaml.Node) {
 // addCustomCatchAll lets the site's routes see the alerts that have no known severity. The catch-all channel gets
 // a route too, because an alert that goes on with `continue` does not fall back to its parent.
 func (r *renderer) addCustomCatchAll() {
-	if len(customList(r.alerts, "routes")) == 0 {
+	custom := customList(r.alerts, "routes")
+	if len(custom) == 0 {
 		return
 	}
 
-	route := yamlnode.Mapping("routes", yamlnode.Sequence(r.leaves([]string{r.catchAllChannel()})...))
+	route := yamlnode.Mapping("routes", yamlnode.Sequence(append(custom, channelRoutes([]string{r.catchAllChannel()})...)...))
 	route.HeadComment = "# The alerts of any other severity."
 	list := yamlnode.Get(yamlnode.Get(r.root, "route"), "routes")
 	list.Content = append(list.Content, route)
 }
 
-// leaves returns sibling routes that try the site's own routes, and then deliver to the given channels. As siblings,
-// they inherit the same grouping and timing, and `continue` leads from the former to the latter.
-func (r *renderer) leaves(channels []string) []*yaml.Node {
-	return append(customList(r.alerts, "routes"), channelRoutes(channels)...)
-}
-
-// severityLeaves returns the leaves of a severity's route.
-func (r *renderer) severityLeaves(severity string) []*yaml.Node {
-	if severity == "critical" {
-		return r.opts.Gaps.Paging.pageLeaves(customList(r.alerts, "routes"), r.alerts.ChannelsFor(severity))
-	}
-	return r.leaves(r.alerts.ChannelsFor(severity))
-}
-
-// Leaves returns the routes that the alerts of a severity try, in a cluster that pages or in one that does not.
-// Those from the file have their position in it. There is no fallback among them.
-func Leaves(a config.Alerts, severity string, noPaging bool) []*yaml.Node {
-	r := renderer{alerts: a}
+// leaves returns the routes that the alerts of a severity try, in a cluster that pages or in one that does not: the
+// site's own, and then those to the channels. As siblings, they inherit the same grouping and timing, and `continue`
+// leads from the former to the latter.
+func (r *renderer) leaves(severity string, noPaging bool) []*yaml.Node {
+	custom, channels, fallback := customList(r.alerts, "routes"), r.alerts.ChannelsFor(severity), r.opts.Gaps.Paging
 	if noPaging {
-		return r.noPagingLeaves(severity)
+		custom, channels, fallback = withoutPagerDuty(custom, ""), r.alerts.NoPagingChannelsFor(severity), r.opts.Gaps.NoPaging
 	}
-	return r.severityLeaves(severity)
+
+	if severity != "critical" || fallback.Receiver == "" {
+		return append(custom, channelRoutes(channels)...)
+	}
+	return fallback.pageLeaves(custom, channels)
+}
+
+// Leaves returns the routes that the alerts of a severity try, without a fallback.
+// The ones from the file have their position in it.
+func Leaves(a config.Alerts, severity string, noPaging bool) []*yaml.Node {
+	return (&renderer{alerts: a}).leaves(severity, noPaging)
 }
 
 // withoutPagerDuty returns the routes for the clusters that do not page. Their alerts skip a route to PagerDuty,

@@ -38,7 +38,7 @@ func loadRoutes(t testing.TB, alerts, routes string) (*config.File, string, erro
 	etcdtest.OK(t, err)
 
 	etcdtest.OK(t, os.WriteFile(filepath.Join(dir, "routes.yml"), []byte(routes), 0o600))
-	templates, err := routing.Templates(bundled)
+	templates, err := routing.Templates(bundled, c.Prometheus())
 	etcdtest.OK(t, err)
 	c, warnings, err := routing.LoadCustomRoutes(c, templates)
 	if err != nil {

@@ -38,12 +38,8 @@ func PositionOf(route *yaml.Node) Position { return Position{Line: route.Line, C
 // Also count in any case. The zero value means always.
 type Hours struct{ Outside, Within, Also []string }
 
-// pageLeaves is like leaves, for pages.
+// pageLeaves returns the custom routes and those to the channels, with the routes that close their gaps.
 func (f Fallback) pageLeaves(custom []*yaml.Node, channels []string) []*yaml.Node {
-	if f.Receiver == "" {
-		return append(custom, channelRoutes(channels)...)
-	}
-
 	if !f.IsLast {
 		return append(f.closeStops(custom), channelRoutes(channels)...)
 	}
@@ -114,10 +110,7 @@ func (f Fallback) standIn(route *yaml.Node, active, muted []string) *yaml.Node {
 	}
 
 	// The pages that a child takes do not end at its parent.
-	var children []*yaml.Node
-	for _, child := range childRoutes(route) {
-		children = append(children, twinOf(child, "nobody"))
-	}
+	children := lists.Map(childRoutes(route), func(child *yaml.Node) *yaml.Node { return twinOf(child, "nobody") })
 	if len(children) > 0 {
 		yamlnode.Set(standIn, "routes", yamlnode.Sequence(children...))
 	}

@@ -106,7 +106,7 @@ func TestAdditionsWithoutChannelLoadTheMessage(t *testing.T) {
 	etcdtest.OK(t, err)
 	d, err := routing.Render(bundled, c.Alerts(), routing.Options{})
 	etcdtest.OK(t, err)
-	additions, err := d.CustomAdditions(c.Alerts(), "/site/*.tmpl", false)
+	additions, err := d.AdditionsWithoutChannel("/site/*.tmpl", false)
 	etcdtest.OK(t, err)
 
 	if firstEntry(t, additions, "etcd-team", "slack")["text"] == nil || !strings.Contains(string(additions), "templates: [/site/*.tmpl]") {

@@ -29,7 +29,7 @@ func (r *renderer) addNoPagingRoutes() {
 	}
 
 	if r.canPage(r.catchAllChannel()) {
-		leaves := r.noPagingLeaves("")
+		leaves := r.leaves("", true) // "" stands for any other severity.
 		routes = append(routes, yamlnode.Mapping("matchers", r.noPagingMatchers(), "routes", yamlnode.Sequence(leaves...)))
 	}
 	list.Content = routes
@@ -40,20 +40,11 @@ func (r *renderer) canPage(channels ...string) bool {
 	return slices.Contains(channels, "pagerduty") || slices.Contains(r.alerts.CustomRoutes().Used, "pagerduty")
 }
 
-// noPagingLeaves returns the routes that deliver a severity for these clusters. "" stands for any other severity.
-func (r *renderer) noPagingLeaves(severity string) []*yaml.Node {
-	custom, channels := withoutPagerDuty(customList(r.alerts, "routes"), ""), r.alerts.NoPagingChannelsFor(severity)
-	if severity == "critical" {
-		return r.opts.Gaps.NoPaging.pageLeaves(custom, channels)
-	}
-	return append(custom, channelRoutes(channels)...)
-}
-
 // noPagingCopy returns a severity's route for the clusters that do not page, with the same grouping and timing.
 func (r *renderer) noPagingCopy(original *yaml.Node, severity string) *yaml.Node {
 	route := narrowedCopy(original, r.noPagingMatchers(), "-no-paging")
 	route.HeadComment = "# The clusters in alerts.no_paging."
-	setLeaves(route, r.noPagingLeaves(severity))
+	setLeaves(route, r.leaves(severity, true))
 	return route
 }
 

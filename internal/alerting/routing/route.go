@@ -1,7 +1,9 @@
 package routing
 
 import (
-	"github.com/prometheus/alertmanager/matcher/parse"
+	"log/slog"
+
+	"github.com/prometheus/alertmanager/matcher/compat"
 	"github.com/prometheus/alertmanager/pkg/labels"
 	"go.yaml.in/yaml/v4"
 
@@ -19,11 +21,7 @@ func continues(route *yaml.Node) bool {
 // filecheck has refused any that cannot be parsed.
 func conditionsOf(route *yaml.Node) (all []string) {
 	for _, n := range yamlnode.Items(yamlnode.Get(route, "matchers")) {
-		// By default, Alertmanager takes the classic parser's result if the two parsers disagree (matcher/compat).
-		matchers, err := labels.ParseMatchers(n.Value)
-		if err != nil {
-			matchers, _ = parse.Matchers(n.Value)
-		}
+		matchers, _ := compat.FallbackMatchersParser(slog.New(slog.DiscardHandler))(n.Value, "config")
 		for _, matcher := range matchers {
 			all = append(all, matcher.String())
 		}
@@ -41,7 +39,16 @@ func conditionsOf(route *yaml.Node) (all []string) {
 	return all
 }
 
-// intervalsOf returns the names in a route's active_time_intervals and mute_time_intervals.
-func intervalsOf(route *yaml.Node) (active, muted []*yaml.Node) {
-	return yamlnode.Items(yamlnode.Get(route, "active_time_intervals")), yamlnode.Items(yamlnode.Get(route, "mute_time_intervals"))
+// prepareCopy lets a copy of a bundled route stand beside the original, or in another file. It renames the YAML
+// anchors, and removes the comments, which describe the original.
+func prepareCopy(route *yaml.Node, rename func(anchor string) string) {
+	yamlnode.Descend(route, func(n *yaml.Node) {
+		n.HeadComment = ""
+		switch {
+		case n.Kind == yaml.AliasNode:
+			n.Value = rename(n.Value)
+		case n.Anchor != "":
+			n.Anchor = rename(n.Anchor)
+		}
+	})
 }

@@ -162,10 +162,7 @@ func Mapping(pairs ...any) *yaml.Node {
 // Clone returns a deep copy of a node.
 func Clone(n *yaml.Node) *yaml.Node {
 	c := *n
-	c.Content = make([]*yaml.Node, len(n.Content))
-	for i, e := range n.Content {
-		c.Content[i] = Clone(e)
-	}
+	c.Content = lists.Map(n.Content, Clone)
 	return &c
 }
 
@@ -174,10 +171,7 @@ func Clone(n *yaml.Node) *yaml.Node {
 func Expand(n *yaml.Node) *yaml.Node {
 	c := *Follow(n)
 	c.Anchor, c.HeadComment, c.LineComment, c.FootComment = "", "", "", ""
-	c.Content = slices.Clone(c.Content)
-	for i, e := range c.Content {
-		c.Content[i] = Expand(e)
-	}
+	c.Content = lists.Map(c.Content, Expand)
 	return &c
 }
 

@@ -90,15 +90,10 @@ func (b Bundle) HasCustomRoutes() bool { return len(b.Config.Alerts().CustomRout
 
 func (b Bundle) alertmanagerAdditions() ([]byte, error) {
 	templates := b.Path(AlertmanagerDir + "/templates/*.tmpl")
-	switch {
-	case b.HasChannels():
+	if b.HasChannels() {
 		return b.Delivery.Additions(templates)
-	case b.HasCustomRoutes():
-		return b.Delivery.CustomAdditions(b.Config.Alerts(), templates, !b.Rules.NoHelpers)
-	case b.Rules.NoHelpers:
-		return b.Delivery.Inhibitions()
 	}
-	return b.Delivery.Mutes()
+	return b.Delivery.AdditionsWithoutChannel(templates, !b.Rules.NoHelpers)
 }
 
 func (b Bundle) alertmanagerFiles() ([]File, error) {
