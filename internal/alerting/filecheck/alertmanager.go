@@ -1,7 +1,6 @@
 package filecheck
 
 import (
-	"cmp"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -32,8 +31,7 @@ func Alertmanager(file string) (warnings config.Problems, _ error) {
 	}
 
 	doubts := newAMChecker(file)
-	doubts.checkSlackChannels(top)
-	doubts.checkMail(top)
+	doubts.checkChannels(top)
 	c.check(top)
 	return doubts.problems, c.err()
 }
@@ -87,27 +85,19 @@ func (c *amChecker) checkSetting(n *yaml.Node, path, key string) {
 		return
 	}
 
-	c.checkDuration(n, path, key)
-	c.checkMatchers(n, path, key)
-	c.checkSecretName(n, path, key)
-	c.checkSmarthost(n, path, key)
-	c.checkTimeInterval(n, path, key)
-}
-
-// checkSlackChannels reports `channel` settings that Slack ignores if the webhook belongs to a Slack app. These
-// are only warnings, because legacy custom integrations honour the setting and the URL does not reveal the
-// webhook's type.
-func (c *amChecker) checkSlackChannels(top *yaml.Node) {
-	all := yamlnode.Text(yamlnode.Get(top, "global"), "slack_api_url")
-	for i, r := range yamlnode.Items(yamlnode.Get(top, "receivers")) {
-		for j, s := range yamlnode.Items(yamlnode.Get(r, "slack_configs")) {
-			address := cmp.Or(yamlnode.Text(s, "api_url"), all)
-			if yamlnode.Text(s, "channel") == "" || address != "" && !strings.HasPrefix(address, "https://hooks.slack.com/") {
-				continue
-			}
-			c.addProblem(yamlnode.Get(s, "channel"), yamlnode.IndexPath(yamlnode.IndexPath("receivers", i)+".slack_configs", j)+".channel",
-				"Slack ignores channel, username and icon for app webhooks: alerts go to the channel that the webhook was created for")
+	switch key {
+	case "group_wait", "group_interval", "repeat_interval", "resolve_timeout":
+		c.checkDuration(n, path, key)
+	case "matchers", "source_matchers", "target_matchers":
+		c.checkMatchers(n, path)
+	case "smarthost", "smtp_smarthost":
+		c.checkSmarthost(n, path)
+	case "mute_time_intervals", "active_time_intervals":
+		if !slices.ContainsFunc(c.timeIntervals, func(interval *yaml.Node) bool { return yamlnode.Text(interval, "name") == n.Value }) {
+			c.addProblem(n, path, "there is no time interval %q", n.Value)
 		}
+	default:
+		c.checkSecretName(n, path, key)
 	}
 }
 
@@ -125,7 +115,13 @@ func (c *amChecker) checkReceivers(top *yaml.Node) {
 	}
 
 	c.checkRootRoute(root)
-	c.checkRoute(root, "route", names)
+	yamlnode.Walk(root, yaml.MappingNode, "route", "routes", func(route *yaml.Node, path, key string) {
+		r := yamlnode.Get(route, "receiver")
+		inherits := r == nil || r.Kind == yaml.ScalarNode && r.Value == ""
+		if key == "routes" && !inherits && names[r.Value] == 0 {
+			c.addProblem(r, path+".receiver", "there is no receiver %q", r.Value)
+		}
+	})
 }
 
 // checkNames checks that the entries of the list under key have distinct names. It returns their lines by name.
@@ -156,42 +152,7 @@ func (c *amChecker) checkRootRoute(root *yaml.Node) {
 	}
 }
 
-// checkTimeInterval checks that a route refers to an existing time interval.
-func (c *amChecker) checkTimeInterval(n *yaml.Node, path, key string) {
-	if key != "mute_time_intervals" && key != "active_time_intervals" {
-		return
-	}
-	if !slices.ContainsFunc(c.timeIntervals, func(interval *yaml.Node) bool { return yamlnode.Text(interval, "name") == n.Value }) {
-		c.addProblem(n, path, "there is no time interval %q", n.Value)
-	}
-}
-
-// checkRoute checks that a route and all its descendants refer to existing receivers.
-func (c *amChecker) checkRoute(n *yaml.Node, path string, receivers map[string]int) {
-	if r := yamlnode.Get(n, "receiver"); r != nil {
-		inherits := r.Kind == yaml.ScalarNode && r.Value == ""
-		if _, ok := receivers[r.Value]; !ok && !inherits {
-			c.addProblem(r, path+".receiver", "there is no receiver %q", r.Value)
-		}
-	}
-	for i := 0; i+1 < len(n.Content); i += 2 {
-		if v := n.Content[i+1]; n.Content[i].Value == "routes" && v.Kind == yaml.SequenceNode {
-			for j, r := range v.Content {
-				if r.Kind == yaml.MappingNode {
-					c.checkRoute(r, yamlnode.IndexPath(path+".routes", j), receivers)
-				}
-			}
-		}
-	}
-}
-
-// durationKeys lists the keys whose values Alertmanager parses as Prometheus-style durations.
-var durationKeys = []string{"group_wait", "group_interval", "repeat_interval", "resolve_timeout"}
-
 func (c *amChecker) checkDuration(n *yaml.Node, path, key string) {
-	if !slices.Contains(durationKeys, key) {
-		return
-	}
 	d, err := model.ParseDuration(n.Value)
 	switch {
 	case err != nil:
@@ -205,10 +166,7 @@ func (c *amChecker) checkDuration(n *yaml.Node, path, key string) {
 
 // checkMatchers checks the syntax of matchers. Alertmanager has several matcher parsing modes, so it uses the
 // parser whose syntax is valid in all of them.
-func (c *amChecker) checkMatchers(n *yaml.Node, path, key string) {
-	if key != "matchers" && key != "source_matchers" && key != "target_matchers" {
-		return
-	}
+func (c *amChecker) checkMatchers(n *yaml.Node, path string) {
 	_, err := parse.Matchers(n.Value)
 	if err == nil {
 		return

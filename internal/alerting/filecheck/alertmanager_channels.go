@@ -36,8 +36,8 @@ func (c *amChecker) checkHTTPConfig(n *yaml.Node, path, key string) {
 }
 
 // checkSmarthost checks the address of a mail server.
-func (c *amChecker) checkSmarthost(n *yaml.Node, path, key string) {
-	if strings.TrimPrefix(key, "smtp_") != "smarthost" || n.Value == "" {
+func (c *amChecker) checkSmarthost(n *yaml.Node, path string) {
+	if n.Value == "" {
 		return
 	}
 
@@ -49,14 +49,29 @@ func (c *amChecker) checkSmarthost(n *yaml.Node, path, key string) {
 	}
 }
 
-// checkMail reports TLS settings that keep email from being sent. These are only warnings, because the
-// outcome depends on the mail server or on Alertmanager's version.
-func (c *amChecker) checkMail(top *yaml.Node) {
+// checkChannels reports settings that may keep messages from arriving where they should. These are only warnings,
+// because the outcome depends on the other side or on Alertmanager's version.
+func (c *amChecker) checkChannels(top *yaml.Node) {
+	global := yamlnode.Get(top, "global")
 	yamlnode.Walk(top, yaml.MappingNode, "", "", func(n *yaml.Node, path, key string) {
-		if key == "email_configs" {
-			c.checkMailTLS(n, yamlnode.Get(top, "global"), path)
+		switch key {
+		case "slack_configs":
+			c.checkSlackChannel(n, global, path)
+		case "email_configs":
+			c.checkMailTLS(n, global, path)
 		}
 	})
+}
+
+// checkSlackChannel reports a `channel` that Slack ignores if the webhook belongs to a Slack app. Legacy custom
+// integrations honour the setting, and the URL does not reveal the webhook's type.
+func (c *amChecker) checkSlackChannel(slack, global *yaml.Node, path string) {
+	address := cmp.Or(yamlnode.Text(slack, "api_url"), yamlnode.Text(global, "slack_api_url"))
+	mayBeApp := address == "" || strings.HasPrefix(address, "https://hooks.slack.com/")
+	if mayBeApp && yamlnode.Text(slack, "channel") != "" {
+		c.addProblem(yamlnode.Get(slack, "channel"), path+".channel",
+			"Slack ignores channel, username and icon for app webhooks: alerts go to the channel that the webhook was created for")
+	}
 }
 
 func (c *amChecker) checkMailTLS(email, global *yaml.Node, path string) {

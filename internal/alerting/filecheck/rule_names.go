@@ -1,34 +1,29 @@
 package filecheck
 
 import (
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"go.yaml.in/yaml/v4"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/alerting/rulefile"
 	"github.com/etcd-monitor/etcd-monitor/internal/alerting/yamlnode"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 )
 
 // These patterns find metric names without Prometheus's parser, which would reject other dialects of PromQL.
 var (
-	stringOrComment = patternOnDemand(`"(\\.|[^"\\])*"|'(\\.|[^'\\])*'|#.*|` + "`[^`]*`")
-	labelList       = patternOnDemand(`(?i)\{[^}]*\}|\b(by|without|on|ignoring|group_left|group_right)\s*\([\w\s,"]*\)`)
-	identifier      = patternOnDemand(`[\w:]+`)
-	histogramSuffix = patternOnDemand(`_(bucket|sum|count)$`)
+	stringOrComment = lazyregexp.New(`"(\\.|[^"\\])*"|'(\\.|[^'\\])*'|#.*|` + "`[^`]*`")
+	labelList       = lazyregexp.New(`(?i)\{[^}]*\}|\b(by|without|on|ignoring|group_left|group_right)\s*\([\w\s,"]*\)`)
+	identifier      = lazyregexp.New(`[\w:]+`)
+	histogramSuffix = lazyregexp.New(`_(bucket|sum|count)$`)
 )
-
-func patternOnDemand(pattern string) func() *regexp.Regexp {
-	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(pattern) })
-}
 
 // ownNames returns the names of etcd-monitor's metrics and recorded series in an expression.
 func ownNames(expr string) []string {
-	expr = stringOrComment().ReplaceAllString(expr, `""`)
-	expr = labelList().ReplaceAllString(expr, " ")
-	return slices.DeleteFunc(identifier().FindAllString(expr, -1), func(name string) bool {
+	expr = stringOrComment.ReplaceAllString(expr, `""`)
+	expr = labelList.ReplaceAllString(expr, " ")
+	return slices.DeleteFunc(identifier.FindAllString(expr, -1), func(name string) bool {
 		return !strings.HasPrefix(name, "etcd_monitor") && !strings.HasPrefix(name, "etcd_apiserver:")
 	})
 }
@@ -55,7 +50,7 @@ func (c *ruleChecker) checkNames(r, expr *yaml.Node, path string) {
 			if c.isBundled || !c.metricExists(name) {
 				c.addProblem(expr, path, "no rule in this file records %s", name)
 			}
-		case !c.metricExists(name) && !c.metricExists(histogramSuffix().ReplaceAllString(name, "")):
+		case !c.metricExists(name) && !c.metricExists(histogramSuffix.ReplaceAllString(name, "")):
 			c.addProblem(expr, path, "there is no metric %s", name)
 		}
 	}

@@ -8,6 +8,9 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/alerting/yamlnode"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
 // Rules checks rules for problems that promtool does not find: unknown etcd-monitor metrics, and
@@ -23,11 +26,7 @@ func Rules(file string, metric func(name string) bool) (warnings []error, _ erro
 	if err := c.err(); err != nil {
 		return nil, err
 	}
-
-	for _, doubt := range c.doubts.problems {
-		warnings = append(warnings, doubt)
-	}
-	return warnings, nil
+	return lists.Map(c.doubts.problems, func(doubt config.Problem) error { return doubt }), nil
 }
 
 func (c *ruleChecker) check(docs []*yaml.Node) {
@@ -203,6 +202,22 @@ func (c *ruleChecker) checkAlert(r *yaml.Node, path string) {
 		}
 	})
 	yamlnode.Each(notes, path+".annotations", func(_, v *yaml.Node, path string) { c.checkTemplate(v, path) })
+}
+
+// checkTemplate reports whether the template of a label or annotation is valid, and records a problem if not.
+func (c *ruleChecker) checkTemplate(n *yaml.Node, path string) bool {
+	if !strings.Contains(n.Value, "{{") {
+		return true
+	}
+
+	doubt, err := promql.CheckTemplate(n.Value)
+	if doubt != "" {
+		c.doubts.addProblem(n, path, "%s", doubt)
+	}
+	if err != nil {
+		c.addProblem(n, path, "%s", err)
+	}
+	return err == nil
 }
 
 // mayBeURL reports whether an annotation begins like a URL, or with a template that could produce one.
