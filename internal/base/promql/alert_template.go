@@ -10,9 +10,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 )
 
-// TemplateVariables declares the variables that Prometheus predefines for the labels and annotations of an alert,
+// templateVariables declares the variables that Prometheus predefines for the labels and annotations of an alert,
 // in its rules/alerting.go. Thanos and Mimir use the same code.
-const TemplateVariables = "{{ $labels := .Labels }}{{ $externalLabels := .ExternalLabels }}" +
+const templateVariables = "{{ $labels := .Labels }}{{ $externalLabels := .ExternalLabels }}" +
 	"{{ $externalURL := .ExternalURL }}{{ $value := .Value }}"
 
 // vmalertVariables declares those that vmalert adds, in its notifier/alert.go.
@@ -42,12 +42,12 @@ type vmalertAlert struct {
 // it may be due to the sample. Branches that the sample does not take are only parsed.
 func CheckTemplate(text string) (doubt string, err error) {
 	data := sampleAlert(text)
-	inPrometheus := expand(TemplateVariables+text, nil, data)
+	inPrometheus := expand(templateVariables+text, nil, data)
 	if inPrometheus == nil {
 		return "", nil
 	}
 
-	inVMAlert := expand(TemplateVariables+vmalertVariables+text, vmalertFunctions(), vmalertAlert{alert: data})
+	inVMAlert := expand(templateVariables+vmalertVariables+text, vmalertFunctions(), vmalertAlert{alert: data})
 	if inVMAlert == nil {
 		return "only vmalert can expand it, not Prometheus, Thanos or Mimir: " + explain(inPrometheus), nil
 	}

@@ -25,11 +25,12 @@ type sample struct {
 	Value  any
 }
 
-// TemplateFunctions returns stand-ins for the functions that Prometheus adds to Go's built-in ones, in its
+// standIns returns stand-ins for the functions that Prometheus adds to Go's built-in ones, in its
 // template/template.go. They take the same arguments, but their results are made up.
 // The package itself is not imported, because it would bring the query engine with it.
-func TemplateFunctions() template.FuncMap {
+func standIns() template.FuncMap {
 	text := func(string) string { return unknown }
+	formatted := func(...any) string { return unknown }
 	number := templates.HumanizeDuration // All these functions accept the same values.
 
 	return template.FuncMap{
@@ -55,18 +56,12 @@ func TemplateFunctions() template.FuncMap {
 		"args":         args,
 		"externalURL":  func() string { return unknown },
 		"pathPrefix":   func() string { return unknown },
-	}
-}
 
-// standIns also replaces those of Go's functions that could fail for made-up data or build a large text.
-func standIns() template.FuncMap {
-	all := TemplateFunctions()
-	for _, name := range []string{"print", "println", "html", "js", "urlquery"} {
-		all[name] = func(...any) string { return unknown }
+		// These are Go's own, and could fail for made-up data or build a large text.
+		"print": formatted, "println": formatted, "html": formatted, "js": formatted, "urlquery": formatted,
+		"printf": printf,
+		"slice":  func(v any, _ ...int) any { return v },
 	}
-	all["printf"] = printf
-	all["slice"] = func(v any, _ ...int) any { return v }
-	return all
 }
 
 // vmalertFunctions returns stand-ins for the functions that only vmalert has, in its templates/template.go.

@@ -8,7 +8,7 @@ import (
 )
 
 // Query is a parsed PromQL query that can be analysed statically, without any data.
-type Query struct{ expr parser.Expr }
+type Query struct{ expr parser.Node }
 
 // Parse parses the query of a rule.
 func Parse(query string) (Query, error) {
@@ -84,19 +84,15 @@ func (s Availability) merge(other Availability) Availability {
 // Availability determines whether the query can ever return a result, whatever the sample values. The callback
 // provides the same information for each selector.
 func (q Query) Availability(of func(Selector) Availability) Availability {
-	return availability(q.expr, of)
-}
-
-func availability(node parser.Node, of func(Selector) Availability) Availability {
-	switch node := node.(type) {
+	switch node := q.expr.(type) {
 	case *parser.VectorSelector:
 		return of(Selector{node.Name, node.LabelMatchers})
 	case *parser.BinaryExpr:
 		if node.Op == parser.LOR {
-			return availability(node.LHS, of).Or(availability(node.RHS, of))
+			return Query{node.LHS}.Availability(of).Or(Query{node.RHS}.Availability(of))
 		}
 		if node.Op == parser.LUNLESS {
-			return availability(node.LHS, of)
+			return Query{node.LHS}.Availability(of)
 		}
 	case *parser.Call:
 		if isAbsent(node) {
@@ -105,41 +101,35 @@ func availability(node parser.Node, of func(Selector) Availability) Availability
 	}
 
 	var all Availability
-	for _, child := range parser.Children(node) {
-		all = all.and(availability(child, of))
+	for _, child := range parser.Children(q.expr) {
+		all = all.and(Query{child}.Availability(of))
 	}
 	return all
 }
 
-func isAbsent(call *parser.Call) bool {
-	return call.Func.Name == "absent" || call.Func.Name == "absent_over_time"
+func isAbsent(node parser.Node) bool {
+	call, ok := node.(*parser.Call)
+	return ok && (call.Func.Name == "absent" || call.Func.Name == "absent_over_time")
 }
 
 // KeepsLabel reports whether the query's result can carry the label. The callback reports whether a selector's
 // series can carry it.
 func (q Query) KeepsLabel(label string, has func(Selector) bool) bool {
-	var keeps func(parser.Node) bool
-	keeps = func(node parser.Node) bool {
-		if expr, ok := node.(parser.Expr); ok && expr.Type() == parser.ValueTypeScalar {
-			return false
-		}
-
-		switch node := node.(type) {
-		case *parser.VectorSelector:
-			return has(Selector{node.Name, node.LabelMatchers})
-		case *parser.AggregateExpr:
-			selects := node.Op == parser.TOPK || node.Op == parser.BOTTOMK
-			return (selects || slices.Contains(node.Grouping, label) != node.Without) && keeps(node.Expr)
-		case *parser.BinaryExpr:
-			return slices.ContainsFunc(labelSources(node, label), keeps)
-		case *parser.Call:
-			if isAbsent(node) {
-				return false
-			}
-		}
-		return slices.ContainsFunc(parser.Children(node), keeps)
+	if expr, ok := q.expr.(parser.Expr); ok && expr.Type() == parser.ValueTypeScalar {
+		return false
 	}
-	return keeps(q.expr)
+
+	keeps := func(operand parser.Node) bool { return Query{operand}.KeepsLabel(label, has) }
+	switch node := q.expr.(type) {
+	case *parser.VectorSelector:
+		return has(Selector{node.Name, node.LabelMatchers})
+	case *parser.AggregateExpr:
+		selects := node.Op == parser.TOPK || node.Op == parser.BOTTOMK
+		return (selects || slices.Contains(node.Grouping, label) != node.Without) && keeps(node.Expr)
+	case *parser.BinaryExpr:
+		return slices.ContainsFunc(labelSources(node, label), keeps)
+	}
+	return !isAbsent(q.expr) && slices.ContainsFunc(parser.Children(q.expr), keeps)
 }
 
 // labelSources returns the operands of e from which the result inherits the label.

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/prometheus/prometheus/promql/parser"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // fillPlaceholders makes a query parsable by substituting valid values for Grafana's duration variables and printf's
@@ -41,17 +43,12 @@ func walk(node parser.Node, visit func(parser.Node)) {
 
 // Metrics returns the sorted names of the metrics and recorded series that a query reads.
 func Metrics(query string) ([]string, error) {
-	expr, err := parseQuery(query)
+	parsed, err := Parse(query)
 	if err != nil {
 		return nil, err
 	}
 
-	var names []string
-	walk(expr, func(node parser.Node) {
-		if selector, ok := node.(*parser.VectorSelector); ok {
-			names = append(names, selector.Name)
-		}
-	})
+	names := lists.Map(parsed.Selectors(), func(s Selector) string { return s.Name })
 	if slices.Contains(names, "") {
 		return nil, fmt.Errorf("query %q: a selector has no metric name, so its series cannot be included in a metric filter", query)
 	}
@@ -62,14 +59,22 @@ func Metrics(query string) ([]string, error) {
 
 // HasComment reports whether a text that [ParseSelector] accepts contains a comment.
 func HasComment(selector string) bool {
-	for lexer := parser.Lex(inBraces(selector)); ; {
+	return slices.ContainsFunc(tokensOf(inBraces(selector)), isComment)
+}
+
+// tokensOf returns the tokens of a valid query. The last one is EOF.
+func tokensOf(query string) (tokens []parser.Item) {
+	for lexer := parser.Lex(query); ; {
 		var token parser.Item
 		lexer.NextItem(&token)
-		if token.Typ == parser.COMMENT || token.Typ == parser.EOF || token.Typ == parser.ERROR {
-			return token.Typ == parser.COMMENT
+		tokens = append(tokens, token)
+		if token.Typ == parser.EOF || token.Typ == parser.ERROR {
+			return tokens
 		}
 	}
 }
+
+func isComment(token parser.Item) bool { return token.Typ == parser.COMMENT }
 
 func inBraces(selector string) string {
 	selector = strings.TrimSpace(selector)

@@ -38,7 +38,7 @@ func QueryForm(query string, o Options) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	f := queryForm{Options: o, text: query, tokens: tokensOf(query)}
+	f := queryForm{Options: o, text: query, tokens: slices.DeleteFunc(tokensOf(fillPlaceholders(query)), isComment)}
 
 	f.rewriteGroupings()
 	walk(expr, func(node parser.Node) {
@@ -69,21 +69,6 @@ type queryForm struct {
 	text string
 	// tokens provides the positions of label names, which the syntax tree does not record.
 	tokens []parser.Item
-}
-
-// tokensOf returns the tokens of a valid query. The last one is EOF.
-func tokensOf(query string) []parser.Item {
-	var tokens []parser.Item
-	for lexer := parser.Lex(fillPlaceholders(query)); ; {
-		var token parser.Item
-		lexer.NextItem(&token)
-		if token.Typ != parser.COMMENT {
-			tokens = append(tokens, token)
-		}
-		if token.Typ == parser.EOF || token.Typ == parser.ERROR {
-			return tokens
-		}
-	}
 }
 
 // tokensUntil returns the tokens from index from up to the next token of type end, and that token's position in the text.

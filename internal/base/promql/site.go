@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // Cluster is the default name of the label that identifies an etcd cluster.
@@ -72,7 +73,8 @@ func (s Site) fill(kind, text string) string {
 	case "cluster":
 		return s.Label()
 	case "keep":
-		return s.repeatPerKeptLabel(text)
+		copies := lists.Map(s.Keep, func(label string) string { return strings.ReplaceAll(text, "LABEL", label) })
+		return strings.Join(copies, "")
 	case "guess":
 		return cmp.Or(s.Selector, text)
 	case "selector":
@@ -88,12 +90,4 @@ func (s Site) fill(kind, text string) string {
 		return usual
 	}
 	panic("promql: there is no slot " + kind) // Forms are built only from bundled files.
-}
-
-func (s Site) repeatPerKeptLabel(text string) string {
-	var all strings.Builder
-	for _, label := range s.Keep {
-		all.WriteString(strings.ReplaceAll(text, "LABEL", label))
-	}
-	return all.String()
 }

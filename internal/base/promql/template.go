@@ -16,7 +16,7 @@ func TemplateForm(text string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return strings.TrimPrefix(f.apply(f.text), TemplateVariables), nil
+	return strings.TrimPrefix(f.apply(f.text), templateVariables), nil
 }
 
 // TemplateQueries returns the queries that an annotation runs.
@@ -37,7 +37,7 @@ type templateForm struct {
 }
 
 func readTemplate(text string) (*templateForm, error) {
-	f := &templateForm{text: TemplateVariables + text}
+	f := &templateForm{text: templateVariables + text}
 	top, trees := parse.New("template"), map[string]*parse.Tree{}
 	top.Mode = parse.SkipFuncCheck
 	if _, err := top.Parse(f.text, "", "", trees); err != nil {
