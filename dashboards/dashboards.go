@@ -5,11 +5,11 @@ package dashboards
 
 import (
 	"bytes"
+	"cmp"
 	"embed"
 	"encoding/json"
 	"fmt"
 	"io/fs"
-	"path"
 	"strings"
 )
 
@@ -39,7 +39,7 @@ func All() ([]Dashboard, error) {
 		if err := json.Unmarshal(text, &all[i]); err != nil {
 			return nil, fmt.Errorf("dashboard %s: %w", file, err)
 		}
-		all[i].Name = strings.TrimSuffix(file, path.Ext(file))
+		all[i].Name = strings.TrimSuffix(file, ".json")
 	}
 	return all, nil
 }
@@ -56,16 +56,10 @@ func JSON(name, runbooks string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return replaceRunbookBaseURL(text, runbooks)
+	return replaceRunbookBaseURL(text, runbooks), nil
 }
 
-func replaceRunbookBaseURL(text []byte, runbooks string) ([]byte, error) {
-	if runbooks == "" {
-		return text, nil
-	}
-	quoted, err := json.Marshal(strings.TrimSuffix(runbooks, "/") + "/")
-	if err != nil {
-		return nil, err
-	}
-	return bytes.ReplaceAll(text, []byte(RunbookBaseURL), bytes.Trim(quoted, `"`)), nil
+func replaceRunbookBaseURL(text []byte, runbooks string) []byte {
+	base := strings.TrimSuffix(cmp.Or(runbooks, RunbookBaseURL), "/") + "/"
+	return bytes.ReplaceAll(text, []byte(RunbookBaseURL), []byte(escapeJSON(base)))
 }

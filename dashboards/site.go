@@ -25,18 +25,27 @@ func Render(name, runbooks string, site promql.Site) ([]byte, error) {
 		return nil, err
 	}
 	site.Selector = escapeJSON(site.Selector)
-	return replaceRunbookBaseURL([]byte(site.Fill(form)), runbooks)
+	return replaceRunbookBaseURL([]byte(site.Fill(form)), runbooks), nil
 }
 
 // Form returns a dashboard's JSON with a placeholder (a slot) for each site-specific value, which the Helm
 // chart fills in. The selector's placeholders are inside JSON strings, so the selector must be JSON-escaped.
-func Form(name string) (string, error) {
+func Form(name string) (string, error) { return new(formBuilder).build(name) }
+
+// Queries returns the PromQL queries of a dashboard's panels, annotations and variables.
+func Queries(name string) ([]string, error) {
+	var f formBuilder
+	_, err := f.build(name)
+	return f.queries, err
+}
+
+func (f *formBuilder) build(name string) (form string, _ error) {
 	text, err := JSON(name, "")
 	if err != nil {
 		return "", err
 	}
 
-	f := formBuilder{source: string(text), isNative: name == "native"}
+	f.source, f.isNative = string(text), name == "native"
 	top, err := readNode(json.NewDecoder(strings.NewReader(f.source)), f.source, nil)
 	if err != nil {
 		return "", fmt.Errorf("dashboard %s: %w", name, err)
@@ -52,6 +61,7 @@ func Form(name string) (string, error) {
 type formBuilder struct {
 	source   string
 	isNative bool
+	queries  []string // as they stand in source
 	err      error
 }
 
@@ -142,7 +152,7 @@ var keepSlotWithoutCluster = sync.OnceValue(func() *regexp.Regexp {
 func (f *formBuilder) queryWithSlots(query string) string {
 	const chosen, chosenOrNone = `,LABEL=~"$label_LABEL"`, `,LABEL=~"$label_LABEL|"`
 	result, err := promql.QueryForm(query, promql.Options{Native: f.isNative, KeepMatcher: chosen})
-	f.err = errors.Join(f.err, err)
+	f.queries, f.err = append(f.queries, query), errors.Join(f.err, err)
 
 	// An alert without a cluster label, such as the alert for an exporter that is down, may also lack the
 	// labels in prometheus.keep_labels. Their matchers must therefore accept an empty value.

@@ -2,6 +2,7 @@ package dashboards
 
 import (
 	"encoding/json"
+	"encoding/json/jsontext"
 	"strings"
 )
 
@@ -72,9 +73,6 @@ func (n *jsonNode) panelTitle() string {
 // escapeJSON escapes text for use inside a JSON string, without adding quotes. As in the bundled dashboards,
 // HTML characters are not escaped.
 func escapeJSON(text string) string {
-	var quoted strings.Builder
-	enc := json.NewEncoder(&quoted)
-	enc.SetEscapeHTML(false)
-	_ = enc.Encode(text) // Encoding a string cannot fail.
-	return quoted.String()[1 : quoted.Len()-len("\"\n")]
+	quoted, _ := jsontext.AppendQuote(nil, text) // The only possible error is invalid UTF-8, which is replaced.
+	return string(quoted[1 : len(quoted)-1])
 }

@@ -8,6 +8,7 @@ import (
 	match "github.com/prometheus/alertmanager/pkg/labels"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -45,7 +46,7 @@ func (a possibleAlert) canMatch(all matchers) bool {
 }
 
 func (a possibleAlert) mustMatch(all matchers) bool {
-	return a.canMatch(all) && !slices.ContainsFunc(all, func(m *match.Matcher) bool { return slices.Contains(a.wildcardLabels, m.Name) })
+	return a.mustMatchGiven(nil, all)
 }
 
 // possibleAlerts returns every alert that the rules can raise for each member of each cluster.
@@ -71,12 +72,11 @@ func (j *judgement) possibleAlerts() (all []possibleAlert) {
 	return all
 }
 
-// memberLabels returns one label set per member: the labels of a marker series, without its name, IDs and versions.
+// memberLabels returns one label set per member: the labels that all its series share.
 func (c *scrapedCluster) memberLabels() (all []labels) {
 	for _, w := range c.markers {
 		if w.Labels[nameLabel] == c.markers[0].Labels[nameLabel] {
-			series := w.Labels.without(nameLabel, "server_id", "member_id", "cluster_id", "version", "storage_version")
-			all = append(all, mergeLabels(series, c.identity))
+			all = append(all, mergeLabels(w.Labels.ofMember(), c.identity))
 		}
 	}
 	return all
@@ -97,14 +97,14 @@ func (j *judgement) alertsOf(r *rule, c *scrapedCluster, members []labels) (all 
 		copies = []loadedCopy{{Labels: r.Labels}}
 	}
 
-	var seen []labels
+	seen := map[string]bool{}
 	for _, series := range members {
 		kept := maps.Clone(series)
 		maps.DeleteFunc(kept, func(name, _ string) bool { return !c.set.canHaveLabel(r, name) })
-		if slices.ContainsFunc(seen, func(other labels) bool { return maps.Equal(other, kept) }) {
+		if seen[kept.String()] {
 			continue
 		}
-		seen = append(seen, kept)
+		seen[kept.String()] = true
 
 		for _, ofRule := range ruleLabels(copies, series) {
 			for _, fault := range c.set.faultLabelSets(r) {
@@ -226,9 +226,6 @@ func (j *judgement) sentAlerts(chosen func(*rule) bool) []possibleAlert {
 }
 
 // alertNames returns the distinct names of the alerts, sorted.
-func alertNames(all []possibleAlert) (names []string) {
-	for _, a := range all {
-		names = append(names, a.rule.Alert)
-	}
-	return unique(names)
+func alertNames(all []possibleAlert) []string {
+	return unique(lists.Map(all, func(a possibleAlert) string { return a.rule.Alert }))
 }

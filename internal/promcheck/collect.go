@@ -15,6 +15,7 @@ import (
 
 	"github.com/prometheus/common/model"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/rules"
@@ -195,12 +196,7 @@ func (p *prometheus) settings(ctx context.Context) (promConfig, error) {
 func (p *prometheus) alertmanagers(ctx context.Context) ([]string, error) {
 	var data struct{ ActiveAlertmanagers []struct{ URL string } }
 	err := p.api(ctx, "/api/v1/alertmanagers", nil, &data)
-
-	var urls []string
-	for _, a := range data.ActiveAlertmanagers {
-		urls = append(urls, sanitize(a.URL))
-	}
-	return urls, err
+	return lists.Map(data.ActiveAlertmanagers, func(a struct{ URL string }) string { return sanitize(a.URL) }), err
 }
 
 func (p *prometheus) targets(ctx context.Context) ([]target, error) {

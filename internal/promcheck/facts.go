@@ -69,7 +69,7 @@ type setFacts struct {
 	err error
 	// recorded is non-empty if the server stores any of the set's recorded series.
 	recorded []sample
-	// markers holds the series that identify clusters (see markerSeries). starts holds the process start
+	// markers holds the series that identify clusters (see markerSeries). startTimes holds the process start
 	// times. leaders holds the series that show which member is the leader. All three keep their target
 	// labels.
 	markers, startTimes, leaders []sample
@@ -81,7 +81,7 @@ type setFacts struct {
 
 // upSeries holds the `up` series of targets that may be etcd-monitor or etcd.
 type upSeries struct {
-	// selected holds the targets that match the site's selector, and guessed those whose job name or port
+	// selected holds the targets that match the site's selector, and likelyEtcd those whose job name or port
 	// suggests etcd.
 	selected, likelyEtcd []sample
 	// recentlySeen holds the job and instance of each target that exposed etcd-monitor or etcd metrics in the last
@@ -163,17 +163,14 @@ func (s promConfig) labelLimit(job string) (limit int, certain bool) {
 
 // alertmanagerConfig is an element of `alerting.alertmanagers`.
 type alertmanagerConfig struct {
-	Relabelling *promql.Relabelling          `yaml:"alert_relabel_configs"`
-	Static      []struct{ Targets []string } `yaml:"static_configs"`
+	Relabelling *promql.Relabelling `yaml:"alert_relabel_configs"`
+	Static      []staticConfig      `yaml:"static_configs"`
 }
 
+type staticConfig struct{ Targets []string }
+
 func (d alertmanagerConfig) hasTarget(address string) bool {
-	for _, group := range d.Static {
-		if slices.Contains(group.Targets, address) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(d.Static, func(group staticConfig) bool { return slices.Contains(group.Targets, address) })
 }
 
 func parsePromConfig(text string) (promConfig, error) {

@@ -183,10 +183,8 @@ func (j *judgement) coverageOf(ends []route) coverage {
 }
 
 func (j *judgement) routeOf(severity cluster.Severity, w routeGroup) Route {
-	r := Route{Severity: severity, Receivers: j.routing.value.receivers(w.routes), Alerts: alertNames(w.alerts), Example: w.alerts[0].labels}
-	clusters := lists.Map(w.alerts, func(a possibleAlert) string { return a.cluster })
-	r.Clusters = unique(clusters)
-	return r
+	clusters := unique(lists.Map(w.alerts, func(a possibleAlert) string { return a.cluster }))
+	return Route{Severity: severity, Receivers: j.routing.value.receivers(w.routes), Alerts: alertNames(w.alerts), Clusters: clusters, Example: w.alerts[0].labels}
 }
 
 func (j *judgement) judgeRouteGroup(severity cluster.Severity, w routeGroup) {
@@ -259,17 +257,16 @@ func (j *judgement) judgeWatchdog() {
 		ends = append(ends, j.routesFor(a)...)
 	}
 
-	switch when, err := routes.coverage(ends, j.now); {
-	case err != nil:
-		j.reportUnchecked(subjectRoutes, "%v", err)
-	case len(all) > 0 && when != always:
+	switch {
+	case len(all) == 0:
+	case j.coverageOf(ends) != always:
 		j.addFinding(Finding{
 			Code: codeWatchdogLost, Severity: cluster.Warning,
 			Text: fmt.Sprintf("%s does not always reach its intended receiver. It goes to %s.",
 				rules.WatchdogAlert, describeReceivers(routes.receivers(j.routesFor(all[0])))),
 			Advice: fmt.Sprintf("Give %s a route without time intervals, and put it before any route that discards the alert.", all[0].labels),
 		})
-	case len(all) > 0 && len(filter(all, j.canBeMuted)) == len(all):
+	case lists.Count(all, j.canBeMuted) == len(all):
 		j.addFinding(Finding{
 			Code: codeWatchdogLost, Severity: cluster.Warning,
 			Text:   rules.WatchdogAlert + " has a receiver, but a silence or an inhibition rule can mute it.",

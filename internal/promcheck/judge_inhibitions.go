@@ -121,12 +121,8 @@ func (i inhibition) foreignAlertCanMute(target possibleAlert) bool {
 // judgeMissingInhibitions reports bundled inhibition rules that Alertmanager lacks. The finding is
 // informational, because these rules only reduce the number of warnings and no alert depends on them.
 func (j *judgement) judgeMissingInhibitions() {
-	theirs := map[string]bool{}
-	for _, i := range j.routing.value.Inhibitions {
-		theirs[i.String()] = true
-	}
-
-	missing := lists.Map(filter(j.inhibitions, func(i inhibition) bool { return !theirs[i.String()] }), inhibition.String)
+	ours, theirs := lists.Map(j.inhibitions, inhibition.String), lists.Map(j.routing.value.Inhibitions, inhibition.String)
+	missing := filter(ours, func(i string) bool { return !slices.Contains(theirs, i) })
 
 	f := Finding{
 		Code: codeInhibitionsMissing, Severity: Info,

@@ -50,6 +50,11 @@ func mergeLabels(a, b labels) labels {
 // address returns the job and instance labels, which identify a target within one site.
 func (l labels) address() string { return l.only("job", "instance").String() }
 
+// ofMember returns the labels that all of a member's series share.
+func (l labels) ofMember() labels {
+	return l.without(nameLabel, "server_id", "member_id", "cluster_id", "version", "storage_version")
+}
+
 // unique sorts a list and removes duplicates. It never returns nil, which would be encoded as null in JSON.
 func unique(list []string) []string {
 	slices.Sort(list)

@@ -169,14 +169,16 @@ func (r route) walk(parent route, test func(route) (matches, isSure bool)) (ends
 // channels returns the types of integration configured for a receiver, such as slack.
 func (r routing) channels(name string) []string {
 	var kinds []string
-	for _, receiver := range filter(r.Receivers, func(keys map[string]any) bool { return keys["name"] == name }) {
-		for key, value := range receiver {
-			if list, _ := value.([]any); len(list) > 0 && strings.HasSuffix(key, "_configs") {
-				kinds = append(kinds, strings.TrimSuffix(key, "_configs"))
-			}
+	for key, value := range r.receiver(name) {
+		if list, _ := value.([]any); len(list) > 0 && strings.HasSuffix(key, "_configs") {
+			kinds = append(kinds, strings.TrimSuffix(key, "_configs"))
 		}
 	}
 	return unique(kinds)
+}
+
+func (r routing) receiver(name string) map[string]any {
+	return lists.First(r.Receivers, func(keys map[string]any) bool { return keys["name"] == name })
 }
 
 // String returns a canonical description, which is identical for equivalent inhibition rules.
@@ -201,11 +203,8 @@ func matchAll(all matchers, alert labels) bool {
 }
 
 // names returns the labels that the matchers read.
-func (m *matchers) names() (all []string) {
-	for _, one := range *m {
-		all = append(all, one.Name)
-	}
-	return unique(all)
+func (m *matchers) names() []string {
+	return unique(lists.Map(*m, func(one *match.Matcher) string { return one.Name }))
 }
 
 // selectsByName reports whether the matchers select the alert specifically by its name.
@@ -218,13 +217,8 @@ func (m *matchers) selectsByName(alert string) bool {
 // text formats the matchers. It omits the namespace matcher that the Prometheus Operator adds to every rule
 // in an AlertmanagerConfig.
 func (m *matchers) text() string {
-	var all []string
-	for _, one := range *m {
-		if one.Name != "namespace" {
-			all = append(all, one.String())
-		}
-	}
-	return "{" + strings.Join(unique(all), ",") + "}"
+	written := filter(*m, func(one *match.Matcher) bool { return one.Name != "namespace" })
+	return "{" + strings.Join(unique(lists.Map(written, (*match.Matcher).String)), ",") + "}"
 }
 
 // UnmarshalYAML parses a list of matchers as Alertmanager does by default.

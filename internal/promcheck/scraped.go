@@ -105,7 +105,7 @@ func (f *facts) clustersOf(set *setFacts) []*scrapedCluster {
 		}
 
 		c.markers, c.targets[w.Labels.address()] = append(c.markers, w), map[string]bool{}
-		key := memberKey(w.Labels)
+		key := w.Labels.ofMember().String()
 		switch w.Labels[nameLabel] {
 		case memberInfo:
 			c.members = append(c.members, member{id: w.Labels["member_id"], clusterID: w.Labels["cluster_id"], started: starts[key]})
@@ -178,15 +178,10 @@ func (c *scrapedCluster) markInput(input, address string, s sample) {
 	}
 }
 
-// memberKey returns a map key built from the labels that all of a member's series share.
-func memberKey(l labels) string {
-	return l.without(nameLabel, "server_id", "member_id", "cluster_id", "version", "storage_version").String()
-}
-
 func valuesByMember(samples []sample) map[string]float64 {
 	values := map[string]float64{}
 	for _, s := range samples {
-		values[memberKey(s.Labels)] = float64(s.Value)
+		values[s.Labels.ofMember().String()] = float64(s.Value)
 	}
 	return values
 }

@@ -1,13 +1,12 @@
 package promcheck
 
 import (
-	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/dashboards"
-	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 	"github.com/etcd-monitor/etcd-monitor/rules"
@@ -35,9 +34,7 @@ func Series(sets ...string) ([]string, error) {
 			names = append(names, read...)
 		}
 	}
-
-	slices.Sort(names)
-	return slices.Compact(names), nil
+	return unique(names), nil
 }
 
 func ruleQueries(set string) ([]string, error) {
@@ -64,59 +61,17 @@ func ruleQueries(set string) ([]string, error) {
 	return queries, nil
 }
 
-// SetOfDashboard returns the rule set that uses the same metrics as a dashboard. That is the set with the
-// dashboard's name if there is one, and the exporter set otherwise.
-func SetOfDashboard(name string) string {
-	if slices.Contains(rules.Names, name) {
-		return name
-	}
-	return rules.Exporter
-}
-
-func dashboardQueries(set string) ([]string, error) {
+// dashboardQueries returns the queries of a set's dashboards. A dashboard belongs to the set of the same name if
+// there is one, and to the exporter set otherwise.
+func dashboardQueries(set string) (queries []string, _ error) {
 	all, err := dashboards.All()
-	if err != nil {
-		return nil, err
-	}
-
-	var queries []string
 	for _, d := range all {
-		if SetOfDashboard(d.Name) != set {
-			continue
-		}
-		text, err := dashboards.JSON(d.Name, "")
-		if err != nil {
-			return nil, err
-		}
-		var tree any
-		if err := json.Unmarshal(text, &tree); err != nil {
-			return nil, fmt.Errorf("dashboard %s: %w", d.Name, err)
-		}
-		queries = append(queries, queriesIn("", tree)...)
-	}
-	return queries, nil
-}
-
-// variableQuery matches the Grafana functions that wrap the PromQL query of a dashboard variable.
-var variableQuery = lazyregexp.New(`(?s)^(?:label_values\((.*),\s*\w+\)|query_result\((.*)\))$`)
-
-// queriesIn recursively collects the panel, annotation and variable queries from the JSON value stored under key.
-func queriesIn(key string, value any) (queries []string) {
-	switch value := value.(type) {
-	case map[string]any:
-		for key, child := range value {
-			queries = append(queries, queriesIn(key, child)...)
-		}
-	case []any:
-		for _, child := range value {
-			queries = append(queries, queriesIn(key, child)...)
-		}
-	case string:
-		if key == "expr" || key == "definition" {
-			queries = append(queries, variableQuery.ReplaceAllString(value, "$1$2"))
+		if d.Name == set || set == rules.Exporter && !slices.Contains(rules.Names, d.Name) {
+			own, readErr := dashboards.Queries(d.Name)
+			queries, err = append(queries, own...), errors.Join(err, readErr)
 		}
 	}
-	return queries
+	return queries, err
 }
 
 // historyQueries returns the series that internal/keep/store/prometheus reads, including both the classic and
