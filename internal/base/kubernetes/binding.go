@@ -1,6 +1,10 @@
 package kubernetes
 
-import "github.com/etcd-monitor/etcd-monitor/internal/base/wire"
+import (
+	"encoding/json"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/wire"
+)
 
 // Binding identifies an object whose deletion causes a dependent object to be deleted, even though there is
 // no owner reference between them. It is zero if there is no such object or the value is encrypted.
@@ -20,12 +24,9 @@ func ClaimOf(volume []byte) Binding {
 		}
 	}
 
-	claim := jsonField(jsonField(volume, "spec"), "claimRef")
-	return Binding{
-		Namespace: string(unquoted(jsonField(claim, "namespace"))),
-		Name:      string(unquoted(jsonField(claim, "name"))),
-		UID:       string(unquoted(jsonField(claim, "uid"))),
-	}
+	var claim Binding
+	_ = json.Unmarshal(jsonField(jsonField(volume, "spec"), "claimRef"), &claim) // It fails if there is none.
+	return claim
 }
 
 // AccountOf returns the ServiceAccount that a token Secret belongs to. Namespace is left empty, because it is

@@ -2,9 +2,9 @@ package kubernetes
 
 import (
 	"bytes"
+	"maps"
 	"slices"
 	"strings"
-	"sync"
 )
 
 // Name identifies an object in a control plane.
@@ -51,7 +51,8 @@ func ControlPlanes(keys []string) []ControlPlane {
 		// whose custom resource or namespace happens to be named "namespaces".
 		isObject := func(outer ControlPlane) bool {
 			name, ok := outer.Name(prefix + "namespaces/kube-system")
-			return ok && (name.Resource.Group != "" || builtInResources()[name.Resource])
+			isBuiltIn := slices.Contains(slices.Collect(maps.Values(builtInByDirectory())), name.Resource)
+			return ok && (name.Resource.Group != "" || isBuiltIn)
 		}
 		if slices.ContainsFunc(found, isObject) {
 			continue
@@ -65,15 +66,6 @@ func ControlPlanes(keys []string) []ControlPlane {
 	}
 	return found
 }
-
-// builtInResources is the set of all built-in resources.
-var builtInResources = sync.OnceValue(func() map[Resource]bool {
-	found := map[Resource]bool{}
-	for _, r := range builtInByDirectory() {
-		found[r] = true
-	}
-	return found
-})
 
 // Name parses key into the name of the object stored under it. The group is empty if the key contains no
 // group and the resource is not a known built-in one. ok is false if key is not an object key.

@@ -2,6 +2,7 @@ package kubernetes
 
 import (
 	"bytes"
+	"encoding/json"
 	"iter"
 	"strconv"
 
@@ -60,14 +61,7 @@ func jsonMetadata(text []byte) Metadata {
 		case "deletionTimestamp":
 			m.Terminating = string(value) != "null"
 		case "ownerReferences":
-			for entry := range jsonElements(value) {
-				m.Owners = append(m.Owners, Owner{
-					Kind:       string(unquoted(jsonField(entry, "kind"))),
-					Name:       string(unquoted(jsonField(entry, "name"))),
-					UID:        string(unquoted(jsonField(entry, "uid"))),
-					Controller: string(jsonField(entry, "controller")) == "true",
-				})
-			}
+			_ = json.Unmarshal(value, &m.Owners) // The API server has validated them.
 		}
 	}
 	return m

@@ -1,7 +1,6 @@
 package kubernetes
 
 import (
-	"iter"
 	"slices"
 	"strings"
 	"time"
@@ -25,7 +24,7 @@ const (
 func Writer(value []byte) string {
 	var names []string
 	var latest int64
-	for name, at := range fieldManagers(value) {
+	eachManager(value, func(name []byte, at int64) {
 		if at > latest {
 			names, latest = names[:0], at
 		}
@@ -33,7 +32,7 @@ func Writer(value []byte) string {
 		if valid && at == latest && len(names) <= maxTiedManagers && !slices.Contains(names, string(name)) {
 			names = append(names, string(name))
 		}
-	}
+	})
 
 	if len(names) > maxTiedManagers {
 		return ""
@@ -42,35 +41,21 @@ func Writer(value []byte) string {
 	return strings.Join(names, " or ")
 }
 
-// fieldManagers iterates over managedFields, yielding each manager's name and timestamp in Unix seconds. The
-// timestamp is zero or negative if the entry has none.
-func fieldManagers(value []byte) iter.Seq2[[]byte, int64] {
+// eachManager calls visit with the name and the timestamp of each entry in managedFields. The timestamp is in Unix
+// seconds, and is zero or negative if the entry has none.
+func eachManager(value []byte, visit func(name []byte, at int64)) {
 	message, isProtobuf := protobufMessage(value)
 	if !isProtobuf {
-		return jsonManagers(value)
-	}
-
-	return func(yield func([]byte, int64) bool) {
-		metadata := wire.Find(message, 1).Bytes
-		for f := range wire.Fields(metadata) {
-			if f.Number != 17 {
-				continue
-			}
-			name, at := wire.Find(f.Bytes, 1).Bytes, wire.Find(wire.Find(f.Bytes, 4).Bytes, 1).Integer
-			if !yield(name, int64(at)) {
-				return
-			}
+		for entry := range jsonElements(jsonField(jsonField(value, "metadata"), "managedFields")) {
+			at, _ := time.Parse(time.RFC3339, string(unquoted(jsonField(entry, "time"))))
+			visit(unquoted(jsonField(entry, "manager")), at.Unix())
 		}
+		return
 	}
-}
 
-func jsonManagers(text []byte) iter.Seq2[[]byte, int64] {
-	return func(yield func([]byte, int64) bool) {
-		for entry := range jsonElements(jsonField(jsonField(text, "metadata"), "managedFields")) {
-			at, _ := time.Parse(time.RFC3339, string(unquoted(jsonField(entry, "time")))) // on error, the zero time gives a negative timestamp
-			if !yield(unquoted(jsonField(entry, "manager")), at.Unix()) {
-				return
-			}
+	for f := range wire.Fields(wire.Find(message, 1).Bytes) {
+		if f.Number == 17 {
+			visit(wire.Find(f.Bytes, 1).Bytes, int64(wire.Find(wire.Find(f.Bytes, 4).Bytes, 1).Integer))
 		}
 	}
 }
