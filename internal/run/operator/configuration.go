@@ -116,10 +116,7 @@ const secretsFile = "secrets.json"
 func renderFiles(base []byte, targets []*target) (files map[string][]byte, own int, err error) {
 	files = map[string][]byte{}
 	entries, secrets := []map[string]any{}, map[string]*secret{}
-	for _, t := range targets {
-		if t.invalidErr != nil {
-			continue
-		}
+	for _, t := range validTargets(targets) {
 		var entry map[string]any
 		entry, t.invalidErr = t.entry(files)
 		if t.invalidErr == nil {

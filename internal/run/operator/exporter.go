@@ -3,7 +3,6 @@ package operator
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -17,7 +16,6 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/webclient"
-	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
@@ -48,7 +46,7 @@ type clusterReport struct {
 		Name       string   `json:"name"`
 		ClientURLs []string `json:"client_urls"`
 		State      string   `json:"state"`
-		Version    *string  `json:"version"`
+		Version    string   `json:"version"`
 		IsLearner  bool     `json:"is_learner"`
 		Lag        *uint64  `json:"raft_lag_entries"`
 	} `json:"members"`
@@ -111,13 +109,9 @@ func (e Exporter) tlsConfig(address *url.URL) (*tls.Config, error) {
 		return nil, errors.New("--exporter.ca-file needs an --exporter.url that begins with https")
 	}
 
-	pem, err := textfile.ReadRegular(e.CAFile, config.MaxFile)
+	authorities, err := textfile.ReadPool(e.CAFile)
 	if err != nil {
 		return nil, fmt.Errorf("--exporter.ca-file: %w", err)
-	}
-	authorities := x509.NewCertPool()
-	if !authorities.AppendCertsFromPEM(pem) {
-		return nil, fmt.Errorf("--exporter.ca-file: %s contains no PEM certificate", e.CAFile)
 	}
 	return &tls.Config{RootCAs: authorities, ServerName: e.ServerName}, nil
 }

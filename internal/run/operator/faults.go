@@ -27,14 +27,10 @@ func (v *volume) markInvalidTargets(problems config.Problems, base []byte, own i
 		return len(written) > 0
 	}
 
-	found = v.bisect(base, written)
-	if found {
-		return true
+	// If every target is valid on its own, the configuration must have more clusters than it allows.
+	if !v.bisect(base, written) {
+		written[len(written)-1].invalidErr = errors.New(stripVersionDir(problems.Error()))
 	}
-
-	// Every target is valid on its own, so the configuration must have more clusters than it allows. Drop the
-	// last one.
-	written[len(written)-1].invalidErr = errors.New(stripVersionDir(problems.Error()))
 	return true
 }
 
@@ -42,10 +38,7 @@ func (v *volume) markInvalidTargets(problems config.Problems, base []byte, own i
 // found any. It is needed because some errors, such as a typographic quote in an endpoint, do not name the
 // configuration key, and so cannot be traced to a target.
 func (v *volume) bisect(base []byte, targets []*target) bool {
-	files, _, err := renderFiles(base, targets)
-	if err == nil {
-		_, err = v.check(files)
-	}
+	_, _, err := v.check(base, targets)
 	problems, invalid := errors.AsType[config.Problems](err)
 	if !invalid {
 		return false

@@ -9,6 +9,8 @@ import (
 
 	"k8s.io/client-go/tools/leaderelection"
 	"k8s.io/client-go/tools/leaderelection/resourcelock"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 )
 
 // Lease identifies the Kubernetes Lease that elects the instance which writes object statuses.
@@ -30,7 +32,7 @@ const exporterDownGrace = 2 * time.Minute
 func (o *operator) lead(ctx context.Context) {
 	reported, silentSince, toldSilence := "", time.Now(), false
 	for ctx.Err() == nil {
-		pause(ctx, retryInterval, nil) // The first pause gives the exporter time to start.
+		background.Sleep(ctx, retryInterval) // The first pause gives the exporter time to start.
 
 		_, err := o.exporter.configurationHash(ctx)
 		if err == nil || !toldSilence && time.Since(silentSince) > exporterDownGrace {

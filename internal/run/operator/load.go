@@ -3,7 +3,6 @@ package operator
 import (
 	"context"
 	"fmt"
-	"maps"
 	"math/rand/v2"
 	"reflect"
 	"strings"
@@ -54,7 +53,7 @@ func (o *operator) load(ctx context.Context, key string, before *secret) {
 	if last != nil && last.UID == object.GetUID() {
 		before = last.secret
 	}
-	if last != nil && last.Generation == object.GetGeneration() && maps.Equal(last.Annotations, object.GetAnnotations()) {
+	if last != nil && sameSettings(last, object) {
 		lastFailure = last.readFailure
 	}
 
@@ -175,6 +174,5 @@ func (o *operator) storeTarget(key string, t *target) {
 		o.Logger.Warn("cannot read the Secret, using a cached copy", "cluster", key, "err", t.readFailure)
 	}
 
-	o.needsPublish = true
 	background.Wake(o.loadedChanged)
 }

@@ -2,12 +2,14 @@ package operator
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"sync/atomic"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/dynamic/dynamicinformer"
@@ -64,13 +66,8 @@ func (o *operator) watch(ctx context.Context, resource schema.GroupVersionResour
 			cache.DefaultWatchErrorHandler(ctx, r, err) // logs it
 		}
 
-		if _, err := informer.AddEventHandler(onChange(changed)); err != nil {
-			return nil, err
-		}
-		if err := informer.SetWatchErrorHandlerWithContext(noteError); err != nil {
-			return nil, err
-		}
-		if err := informer.SetTransform(withoutManagedFields); err != nil {
+		_, err := informer.AddEventHandler(onChange(changed))
+		if err := errors.Join(err, informer.SetWatchErrorHandlerWithContext(noteError), informer.SetTransform(withoutManagedFields)); err != nil {
 			return nil, err
 		}
 
@@ -103,12 +100,17 @@ func onChange(changed func(*unstructured.Unstructured)) cache.ResourceEventHandl
 		AddFunc:    appearedOrWent,
 		DeleteFunc: appearedOrWent,
 		UpdateFunc: func(before, after any) {
-			a, b := before.(*unstructured.Unstructured), after.(*unstructured.Unstructured)
-			if a.GetUID() != b.GetUID() || a.GetGeneration() != b.GetGeneration() || !maps.Equal(a.GetAnnotations(), b.GetAnnotations()) {
-				changed(b)
+			if now := after.(*unstructured.Unstructured); !sameSettings(before.(metav1.Object), now) {
+				changed(now)
 			}
 		},
 	}
+}
+
+// sameSettings reports whether two versions of an object differ at most in their status. Annotations count,
+// because they can specify the address and the Secret but do not increment the generation.
+func sameSettings(a, b metav1.Object) bool {
+	return a.GetUID() == b.GetUID() && a.GetGeneration() == b.GetGeneration() && maps.Equal(a.GetAnnotations(), b.GetAnnotations())
 }
 
 // startGrace is how long after startup a rejected list request is treated as a transient error from an API
@@ -126,13 +128,12 @@ func (o *objectCache) synced() bool {
 	return true
 }
 
-// each calls do for every object, in no particular order.
-func (o *objectCache) each(do func(*unstructured.Unstructured)) {
+// keys returns the namespace/name of every object, in no particular order.
+func (o *objectCache) keys() (all []string) {
 	for _, informer := range o.informers {
-		for _, object := range informer.GetStore().List() {
-			do(object.(*unstructured.Unstructured))
-		}
+		all = append(all, informer.GetStore().ListKeys()...)
 	}
+	return all
 }
 
 // get returns the object with the given namespace/name key, or nil if there is none.

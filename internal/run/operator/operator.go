@@ -50,13 +50,12 @@ type operator struct {
 	toLoad                queue
 	loadedChanged         chan struct{} // signalled when loaded changes
 
-	mu           sync.Mutex         // guards the fields below; targets in the maps are immutable
-	loaded       map[string]*target // by namespace/name
-	needsPublish bool               // loaded has changed since it was last published
-	published    map[string]*target // as last published, including invalid targets; nil until then
-	versions     configVersions     // the recently published configurations
-	publishErr   error              // why the last configuration was not written
-	reporter     *reporter          // nil unless this instance holds the lease
+	mu         sync.Mutex         // guards the fields below; targets in the maps are immutable
+	loaded     map[string]*target // by namespace/name
+	published  map[string]*target // as last published, including invalid targets; nil until then
+	versions   configVersions     // the recently published configurations
+	publishErr error              // why the last configuration was not written
+	reporter   *reporter          // nil unless this instance holds the lease
 }
 
 // defaultInterval is how often the base configuration file is read. Secrets are read and cluster statuses are
@@ -101,12 +100,11 @@ func newOperator(options Options, reader, writer dynamic.Interface) (*operator, 
 		return nil, err
 	}
 
-	o := &operator{
+	return &operator{
 		Options: options, reader: reader, writer: writer, exporter: exporter, volume: volume{dir: options.Volume},
 		interval: defaultInterval, loadedChanged: make(chan struct{}, 1), loaded: map[string]*target{},
-	}
-	o.metrics = newMetrics(o)
-	return o, nil
+		metrics: newMetrics(), versions: configVersions{byHash: map[string]int{}},
+	}, nil
 }
 
 // start launches the informers and workers that turn the objects into the configuration. They run until ctx
@@ -148,14 +146,5 @@ func startWorkers(group *sync.WaitGroup, q queue, workers int, handle func(key s
 				q.Done(key)
 			}
 		})
-	}
-}
-
-// pause sleeps for d, or until woken is signalled or ctx is cancelled.
-func pause(ctx context.Context, d time.Duration, woken <-chan struct{}) {
-	select {
-	case <-ctx.Done():
-	case <-woken:
-	case <-time.After(d):
 	}
 }

@@ -9,8 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
@@ -19,21 +18,17 @@ import (
 // cancelled.
 func (o *operator) keepPublishing(ctx context.Context) {
 	for !o.allLoaded() {
-		pause(ctx, o.interval/50, nil)
-		if ctx.Err() != nil {
+		if !background.Sleep(ctx, o.interval/50) {
 			return
 		}
 	}
 
-	var written []byte // the base configuration last published; nil after a failure
+	var written []byte // the base configuration last published; nil if the targets must be published again
 	for ctx.Err() == nil {
 		began, next := time.Now(), o.interval
 		base, err := textfile.ReadRegular(o.Config, config.MaxFile)
-		if err == nil {
-			outdated := o.takeNeedsPublish()
-			if outdated || written == nil || !bytes.Equal(base, written) {
-				err = o.publish(base)
-			}
+		if err == nil && (written == nil || !bytes.Equal(base, written)) {
+			err = o.publish(base)
 		}
 
 		written = base
@@ -43,8 +38,13 @@ func (o *operator) keepPublishing(ctx context.Context) {
 		o.recordPublishResult(err)
 
 		// Sleep for as long as the update took, so that a burst of changes cannot saturate a CPU.
-		pause(ctx, time.Since(began), nil)
-		pause(ctx, next, o.loadedChanged)
+		background.Sleep(ctx, time.Since(began))
+		select {
+		case <-o.loadedChanged:
+			written = nil
+		case <-time.After(next):
+		case <-ctx.Done():
+		}
 	}
 }
 
@@ -57,32 +57,25 @@ func (o *operator) allLoaded() bool {
 
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	all := true
-	o.clusters.each(func(object *unstructured.Unstructured) {
-		all = all && o.loaded[keyOf(object)] != nil
-	})
-	return all
-}
-
-func (o *operator) takeNeedsPublish() bool {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	outdated := o.needsPublish
-	o.needsPublish = false
-	return outdated
+	return !slices.ContainsFunc(o.clusters.keys(), func(key string) bool { return o.loaded[key] == nil })
 }
 
 // recordPublishResult records the result of the last attempt to write the configuration. err is nil if it succeeded.
 func (o *operator) recordPublishResult(err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if err != nil {
-		o.metrics.errors.WithLabelValues("write_configuration").Inc()
+	before := o.publishErr
+	o.publishErr = err
+	if err == nil {
+		o.metrics.current.Set(1)
+		return
 	}
-	if err != nil && (o.publishErr == nil || stripVersionDir(o.publishErr.Error()) != stripVersionDir(err.Error())) {
+
+	o.metrics.current.Set(0)
+	o.metrics.errors.WithLabelValues("write_configuration").Inc()
+	if before == nil || stripVersionDir(before.Error()) != stripVersionDir(err.Error()) {
 		o.Logger.Error("cannot update the exporter configuration", "err", err)
 	}
-	o.publishErr = err
 }
 
 // publish writes the configuration with all targets, and queues a status update for each target that changed.
@@ -122,6 +115,7 @@ func (o *operator) publish(base []byte) error {
 		}
 	}
 	o.published = published
+	o.metrics.countClusters(targets)
 	return nil
 }
 
@@ -142,17 +136,8 @@ const keptVersions = 100
 
 // add registers a new configuration by its hash and returns its version number.
 func (v *configVersions) add(hash string) int {
-	if v.byHash == nil {
-		v.byHash = map[string]int{}
-	}
 	v.latest++
 	v.byHash[hash] = v.latest
 	maps.DeleteFunc(v.byHash, func(_ string, number int) bool { return number <= v.latest-keptVersions })
 	return v.latest
-}
-
-// includes reports whether the configuration with the given hash includes the target's current settings. Older
-// exporters report no hash and are assumed to be up to date.
-func (v *configVersions) includes(hash string, t *target) bool {
-	return hash == "" || v.byHash[hash] >= t.version
 }

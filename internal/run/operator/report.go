@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"net"
 	"reflect"
 	"slices"
@@ -16,6 +15,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 )
 
 const (
@@ -41,9 +42,9 @@ type reporter struct {
 	// Changed objects have their own queue, so that they do not wait behind the periodic refreshes.
 	changedQueue, periodicQueue queue
 
-	exporterMu  sync.Mutex // guards the fields below
-	configHash  string     // hash of the exporter's configuration
-	exporterErr error      // set after maxExporterFailures consecutive failures
+	// The operator's mu guards these.
+	configHash  string // hash of the exporter's configuration
+	exporterErr error  // set after maxExporterFailures consecutive failures
 }
 
 // queueStatusUpdate queues a status update for a cluster and its inspections. The caller must hold o.mu.
@@ -63,6 +64,8 @@ func (o *operator) runReporter(ctx context.Context) {
 	r := &reporter{operator: o, changedQueue: o.newQueue(ctx), periodicQueue: o.newQueue(ctx)}
 	o.setReporter(r)
 	defer o.setReporter(nil)
+	o.metrics.leader.Set(1)
+	defer o.metrics.leader.Set(0)
 
 	failures, started := 0, false
 	for ctx.Err() == nil {
@@ -74,8 +77,11 @@ func (o *operator) runReporter(ctx context.Context) {
 			r.setExporterState(hash, nil)
 		}
 		if failures == maxExporterFailures {
+			// Mark the health of all clusters as unknown, in case no other instance takes over.
 			r.setExporterState("", err)
-			r.reportUnknown(ctx)
+			for _, key := range o.clusterKeys() {
+				r.reconcile(ctx, key, r.periodicQueue)
+			}
 			return
 		}
 
@@ -88,7 +94,7 @@ func (o *operator) runReporter(ctx context.Context) {
 			startWorkers(&workers, r.periodicQueue, reportWorkers, func(key string) { r.reconcile(ctx, key, r.periodicQueue) })
 		}
 
-		pause(ctx, o.interval/10, nil)
+		background.Sleep(ctx, o.interval/10)
 	}
 }
 
@@ -99,28 +105,19 @@ func (o *operator) setReporter(r *reporter) {
 }
 
 func (r *reporter) setExporterState(hash string, exporterErr error) {
-	r.exporterMu.Lock()
-	defer r.exporterMu.Unlock()
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	r.configHash, r.exporterErr = hash, exporterErr
-}
-
-// reportUnknown marks the health of all clusters as unknown, in case no other instance takes over.
-func (r *reporter) reportUnknown(ctx context.Context) {
-	for _, key := range r.clusterKeys() {
-		r.reconcile(ctx, key, r.periodicQueue)
-	}
 }
 
 // clusterKeys returns the keys of all clusters, including non-existent clusters that inspections reference.
 func (o *operator) clusterKeys() []string {
-	var keys []string
-	o.clusters.each(func(object *unstructured.Unstructured) { keys = append(keys, keyOf(object)) })
-	o.inspections.each(func(object *unstructured.Unstructured) {
-		if key := inspectedKey(object); o.clusters.get(key) == nil {
-			keys = append(keys, key)
-		}
-	})
-	return keys
+	keys := o.clusters.keys()
+	for _, informer := range o.inspections.informers {
+		keys = append(keys, informer.GetIndexer().ListIndexFuncValues(byCluster)...)
+	}
+	slices.Sort(keys)
+	return slices.Compact(keys)
 }
 
 // errStatusPending means that an object's status cannot be determined yet and should be retried shortly.
@@ -191,14 +188,10 @@ func (r *reporter) writeStatuses(ctx context.Context, key string) error {
 // fetchReport returns a copy of an object's target and the exporter's report on it. It never returns a report that is
 // based on the object's previous endpoints or credentials.
 func (r *reporter) fetchReport(ctx context.Context, object *unstructured.Unstructured) (*target, *clusterReport, error) {
-	r.exporterMu.Lock()
-	hash, exporterErr := r.configHash, r.exporterErr
-	r.exporterMu.Unlock()
-
 	r.mu.Lock()
-	published, rejection := r.published[keyOf(object)], r.publishErr
-	current := published.matchesObject(object) && (rejection == nil || published.hasSameSecret(r.loaded[keyOf(object)]))
-	loaded := current && r.versions.includes(hash, published)
+	published, rejection, exporterErr := r.published[keyOf(object)], r.publishErr, r.exporterErr
+	current := published != nil && sameSettings(published, object) && (rejection == nil || published.hasSameSecret(r.loaded[keyOf(object)]))
+	loaded := current && r.versions.byHash[r.configHash] >= published.version
 	r.mu.Unlock()
 
 	switch {
@@ -229,12 +222,6 @@ func (r *reporter) fetchReport(ctx context.Context, object *unstructured.Unstruc
 		return nil, nil, errStatusPending
 	}
 	return t, a, err
-}
-
-// matchesObject reports whether the target was built from this version of the object. Annotations are compared too,
-// because they can specify the address and the Secret but do not increment the generation.
-func (t *target) matchesObject(object *unstructured.Unstructured) bool {
-	return t != nil && t.UID == object.GetUID() && t.Generation == object.GetGeneration() && maps.Equal(t.Annotations, object.GetAnnotations())
 }
 
 func (t *target) hasSameSecret(other *target) bool {

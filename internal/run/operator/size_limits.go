@@ -83,12 +83,9 @@ func enforceLimits(targets []*target, base, own int) {
 // evictLargest marks targets as invalid, largest first and then newest first, until the total size of the rest is
 // within limit.
 func evictLargest(targets []*target, limit int, why string, sizeOf func(*target) int) {
-	sizes := map[*target]int{}
-	var candidates []*target
-	for _, t := range targets {
-		if t.invalidErr == nil {
-			sizes[t], candidates = sizeOf(t), append(candidates, t)
-		}
+	sizes, candidates := map[*target]int{}, validTargets(targets)
+	for _, t := range candidates {
+		sizes[t] = sizeOf(t)
 	}
 	slices.SortStableFunc(candidates, func(a, b *target) int {
 		return cmp.Or(cmp.Compare(sizes[a], sizes[b]), a.CreationTimestamp.Compare(b.CreationTimestamp.Time))

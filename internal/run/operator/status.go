@@ -116,13 +116,10 @@ func (t *target) setSecretCondition(list *[]metav1.Condition) {
 func (t *target) addMembers(s *v1alpha1.EtcdClusterStatus, a *clusterReport) {
 	urls, healthyMembers := externalURLs(&t.EtcdCluster), 0
 	for _, m := range a.Members {
-		member := v1alpha1.EtcdMember{MemberID: m.ID, Name: m.Name, State: m.State, IsLearner: m.IsLearner}
+		member := v1alpha1.EtcdMember{MemberID: m.ID, Name: m.Name, State: m.State, Version: m.Version, IsLearner: m.IsLearner}
 		member.ExtensionClientURL = cmp.Or(urls[m.ID], urls[decimalID(m.ID)])
 		if len(m.ClientURLs) > 0 {
 			member.Endpoint = m.ClientURLs[0]
-		}
-		if m.Version != nil {
-			member.Version = *m.Version
 		}
 		if m.State == "healthy" {
 			healthyMembers++

@@ -48,7 +48,7 @@ func (v *volume) write(base []byte, targets []*target) error {
 	if err != nil {
 		return errors.Join(err, v.writeInvalidConfig(base))
 	}
-	if _, err := v.check(alone); err != nil {
+	if _, _, err := v.check(base, nil); err != nil {
 		if _, invalid := errors.AsType[config.Problems](err); !invalid {
 			return err // An I/O error, such as a full volume.
 		}
@@ -57,11 +57,7 @@ func (v *volume) write(base []byte, targets []*target) error {
 
 	enforceLimits(targets, len(alone[configFile]), own)
 	for {
-		var warnings []config.Warning
-		files, _, err := renderFiles(base, targets)
-		if err == nil {
-			warnings, err = v.check(files)
-		}
+		files, warnings, err := v.check(base, targets)
 		if err == nil {
 			assignWarnings(warnings, own, targets)
 			return v.publish(files)
@@ -74,13 +70,17 @@ func (v *volume) write(base []byte, targets []*target) error {
 	}
 }
 
-// check validates the files as the exporter would, and returns the resulting warnings and errors.
-func (v *volume) check(files map[string][]byte) (warnings []config.Warning, err error) {
+// check returns the files for the targets, and the warnings and errors that the exporter would report for them.
+func (v *volume) check(base []byte, targets []*target) (files map[string][]byte, warnings []config.Warning, err error) {
+	if files, _, err = renderFiles(base, targets); err != nil {
+		return nil, nil, err
+	}
+
 	dir, err := v.stage(files)
 	if err == nil {
 		_, warnings, err = config.Load(filepath.Join(dir, configFile), config.Overrides{})
 	}
-	return warnings, errors.Join(err, os.RemoveAll(dir))
+	return files, warnings, errors.Join(err, os.RemoveAll(dir))
 }
 
 // secrets returns the Secrets that a previous operator process wrote to the volume, keyed by cluster name.
@@ -122,12 +122,10 @@ func (v *volume) publish(files map[string][]byte) error {
 	}
 
 	dir, err := v.stage(files)
-	if err != nil {
-		return errors.Join(err, os.RemoveAll(dir))
+	if err == nil {
+		err = replaceAtomically(filepath.Join(v.dir, currentLink), func(next string) error { return os.Symlink(filepath.Base(dir), next) })
 	}
-
-	link := filepath.Join(v.dir, currentLink)
-	if err := replaceAtomically(link, func(next string) error { return os.Symlink(filepath.Base(dir), next) }); err != nil {
+	if err != nil {
 		return errors.Join(err, os.RemoveAll(dir))
 	}
 
