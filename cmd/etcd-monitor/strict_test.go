@@ -2,8 +2,10 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -87,5 +89,32 @@ func TestCheckConfigIsAsStrictAsServe(t *testing.T) {
 	}
 	if _, err := os.Stat("new"); err == nil {
 		t.Error("check config creates files")
+	}
+}
+
+// A new image starts without anyone having checked its configuration, and nothing is monitored if it stops.
+func TestServeStartsDespiteHarmlessSettings(t *testing.T) {
+	for name, c := range map[string]struct {
+		flag, file, warning string
+		failsCheck          bool
+	}{
+		"console format": {file: "logging: {format: console}"},
+		"replaced limit": {file: "prometheus: {native_limits: {leases_per_hour: 5}}", warning: "use leases"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			file := filepath.Join(t.TempDir(), "file.yml")
+			write(t, file, c.file)
+			args := []string{cmp.Or(c.flag, "--config.file") + "=" + file, "--web.listen-address=127.0.0.1:0"}
+			if !strings.HasPrefix(c.file, "clusters") {
+				args = append(args, "--endpoints=127.0.0.1:1")
+			}
+
+			if code, log := startAndStop(t, args...); code != cli.ExitOK || !strings.Contains(log, c.warning) {
+				t.Errorf("serve exits with %d: %s", code, log)
+			}
+			if code, _, stderr := runCommand(t, append([]string{"check", "config"}, args...)...); (code != cli.ExitOK) != c.failsCheck {
+				t.Errorf("check config exits with %d: %s", code, stderr)
+			}
+		})
 	}
 }

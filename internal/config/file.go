@@ -148,7 +148,13 @@ type LogFile struct {
 }
 
 // Logging configures the log.
-func (f *File) Logging() Logging { return decode[Logging](f.c.doc, "logging") }
+func (f *File) Logging() Logging {
+	l := decode[Logging](f.c.doc, "logging")
+	if l.Format == "console" {
+		l.Format = "logfmt"
+	}
+	return l
+}
 
 // Value is the effective value of a key, formatted for display.
 type Value struct {

@@ -64,7 +64,7 @@ var serveKeys = []key{
 
 	{path: "logging", kind: kindSection, doc: "Logging."},
 	{path: "logging.level", kind: kindText, def: "info", check: oneOf("debug", "info", "warn", "error"), flag: "log.level", doc: "Log level: debug, info, warn or error. It does not apply to the audit log."},
-	{path: "logging.format", kind: kindText, needsRestart: true, def: "logfmt", check: oneOf("logfmt", "json"), flag: "log.format", doc: "Log format: logfmt or json."},
+	{path: "logging.format", kind: kindText, needsRestart: true, def: "logfmt", check: oneOf("logfmt", "json", "console"), flag: "log.format", doc: "Log format: logfmt, json or console (an alias of logfmt)."},
 	{path: "logging.output", kind: kindText, needsRestart: true, def: "stderr", check: oneOf("stdout", "stderr", "file"), doc: "Log destination: stdout, stderr or file."},
 	{path: "logging.file", kind: kindSection, precondition: requireValueIn("logging.output", "file"), doc: "Log file, for `output: file`."},
 	{

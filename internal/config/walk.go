@@ -120,9 +120,13 @@ func (d *document) readSection(n *yaml.Node, s *node, path string) {
 			continue
 		}
 		seen[k.Value] = at
-		if child := s.children[k.Value]; child != nil {
+
+		switch child := s.children[k.Value]; {
+		case child != nil:
 			d.walk(v, child, full, at)
-		} else {
+		case full == nativeLimitsKey+".leases_per_hour": // Only rendered rules used it, so it must not stop the exporter.
+			d.warnNoEffect(at, full, "has no effect: use leases, which limits the total")
+		default:
 			d.fail(at, printablePath(full), "unknown key%s", didYouMean(d.suggestKey(k.Value, s)))
 		}
 	}
