@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/pushgateway"
 )
 
@@ -43,7 +44,7 @@ func CheckLabelValue(value string) error {
 // CheckLabelName validates the name of a user's label for a result of the cluster.
 func (g Gateway) CheckLabelName(cluster, name string) error {
 	_, identifiesCluster := g.Naming.Identity(cluster)[name]
-	ours := []string{"cluster", "type", "job", "instance", "exported_job", pushgateway.ScenarioLabel, versionLabel}
+	ours := []string{"cluster", "type", "job", "instance", "exported_job", config.ScenarioLabel, versionLabel}
 	switch {
 	case !labelName.MatchString(name):
 		return fmt.Errorf("%q is not a valid label name", name)

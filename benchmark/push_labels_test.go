@@ -75,7 +75,7 @@ func TestScenariosHaveTheirOwnGroups(t *testing.T) {
 	}
 
 	for i, scenario := range scenarios {
-		if scenario != "" && !strings.Contains(read("/metrics"), pushgateway.ScenarioLabel+`="`+scenario+`"`) {
+		if scenario != "" && !strings.Contains(read("/metrics"), config.ScenarioLabel+`="`+scenario+`"`) {
 			t.Errorf("the scenario %q is missing", scenario)
 		}
 		etcdtest.OK(t, g.Delete(t.Context(), report(scenario, "").Group()))

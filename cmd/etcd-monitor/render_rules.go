@@ -38,7 +38,7 @@ func addRuleFlags(cmd *kingpin.CmdClause, runbooks *string) ruleFlags {
 // options builds the rule options from the flags and the configuration. The path argument names the
 // configuration file.
 func (f ruleFlags) options(c *config.File, path string) (rules.Options, error) {
-	if err := c.CheckRuleTemplates(); err != nil {
+	if err := c.CheckRules(); err != nil {
 		return rules.Options{}, err
 	}
 

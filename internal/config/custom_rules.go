@@ -67,12 +67,14 @@ func (a Alerts) DemotesSibling() bool {
 	return slices.ContainsFunc(a.customRules, func(r CustomRule) bool { return r.Alert.HasSibling && r.ChangesSeverity() })
 }
 
-// CheckRuleTemplates returns an error if no supported evaluator could expand a label or annotation of the custom rules.
-// [Load] only warns about those.
-func (f *File) CheckRuleTemplates() error {
-	broken := slices.DeleteFunc(f.Unusable(), func(p Problem) bool { return !strings.HasPrefix(p.Key, customRulesKey+".") })
-	if len(broken) > 0 {
-		return broken
+// CheckRules returns an error if the rules would be wrong, because of a label that they need themselves or a template
+// that no supported evaluator could expand. [Load] only warns about those.
+func (f *File) CheckRules() error {
+	breaksRules := func(p Problem) bool {
+		return strings.HasPrefix(p.Key, "prometheus.") && !strings.HasPrefix(p.Key, nativeLimitsKey)
+	}
+	if broken := lists.Filter(f.Unusable(), breaksRules); len(broken) > 0 {
+		return Problems(broken)
 	}
 	return nil
 }
@@ -220,7 +222,7 @@ func whyNotLabel(name, value string) string {
 	switch {
 	case name == "severity":
 		return "the rules and routes use this label: set the key severity, next to labels"
-	case slices.Contains(AlertLabels, name):
+	case slices.Contains(AlertLabels, name) && name != ScenarioLabel:
 		return "the rules or routes use this label: choose another name"
 	case value == "":
 		return "Prometheus drops an empty label: give it a value, or remove it"

@@ -133,6 +133,7 @@ func TestChangedCustomRulesNeedRendering(t *testing.T) {
 
 func TestBrokenRuleTemplateDoesNotPreventLoading(t *testing.T) {
 	for entry, want := range map[string]string{
+		"EtcdMemberDown: {labels: {benchmark_scenario: a}}":  "choose another name",
 		"EtcdMemberDown: {labels: {a: '{{ if }}'}}":          "not a valid template",
 		"EtcdMemberDown: {annotations: {a: '{{ nope 1 }}'}}": `function "nope" not defined`,
 		"EtcdMemberDown: {labels: {a: '{{ .Status }}'}}":     "can't evaluate field Status",
@@ -142,7 +143,7 @@ func TestBrokenRuleTemplateDoesNotPreventLoading(t *testing.T) {
 			t.Fatalf("%s: warnings %v, error %v", entry, warnings, err)
 		}
 
-		err = f.CheckRuleTemplates()
+		err = f.CheckRules()
 		if err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), ":4:") {
 			t.Errorf("%s: %v, want %q at line 4", entry, err, want)
 		}

@@ -43,15 +43,8 @@ func (d *document) checkDataVolumes() {
 		return
 	}
 
-	const taken = "the alerts for data_volume use the label " + VolumeLabel + ": choose another name"
-	if get[string](d, "prometheus.cluster_label") == VolumeLabel {
-		d.refuse("prometheus.cluster_label", taken)
-	}
-	if slices.Contains(get[[]string](d, "prometheus.keep_labels"), VolumeLabel) {
-		d.refuse("prometheus.keep_labels", taken)
-	}
-	for _, r := range get[[]CustomRule](d, customRulesKey) {
-		d.refuse(r.path+".labels."+VolumeLabel, taken)
+	for _, path := range d.keysWithLabel(VolumeLabel) {
+		d.refuse(path, "the alerts for data_volume use the label "+VolumeLabel+": choose another name")
 	}
 }
 

@@ -151,12 +151,16 @@ var TakenLabels = strings.Fields(`
 	server_id server_version service severity slo source status storage storage_cluster_id storage_version subject
 	subresource success tags To type use verb version via`)
 
+// ScenarioLabel tells a cluster's benchmarks apart. Its prefix keeps it apart from the labels that a site already
+// uses. The exporter's own metrics lack it, so a site that uses it nevertheless is only kept from rendering rules.
+const ScenarioLabel = "benchmark_scenario"
+
 // unreservedLabel validates the name of a label that the user wants added to all queries.
 func unreservedLabel(v any) error {
 	switch name := v.(string); {
 	case !labelNamePattern.MatchString(name) || strings.HasPrefix(name, "__"):
 		return errors.New("is not a valid label name")
-	case slices.Contains(TakenLabels, name):
+	case slices.Contains(TakenLabels, name) && name != ScenarioLabel:
 		return errors.New("is already used as a label by the metrics or rules: copy your label to another name with relabel_configs")
 	}
 	if _, err := promql.Metrics("sum by (" + v.(string) + ") (up)"); err != nil {
@@ -190,10 +194,28 @@ func (d *document) checkPrometheus(clusters []Cluster) {
 	}
 
 	d.checkCustomLabels(append([]string{label}, keep...))
+	for _, path := range d.keysWithLabel(ScenarioLabel) {
+		d.warnUnusable(d.settings[path].origin, path, "the benchmark's alerts use the label %s: choose another name", ScenarioLabel)
+	}
 
 	for i, path := range d.clusterPaths() {
 		if _, has := clusters[i].Labels[label]; has {
 			d.fail(d.settings[path+".labels"].origin, path+".labels", "%s is reserved: this label identifies the etcd cluster", Quote(label))
 		}
 	}
+}
+
+// keysWithLabel returns the keys that put the named label on alerts.
+func (d *document) keysWithLabel(name string) []string {
+	var paths []string
+	if get[string](d, "prometheus.cluster_label") == name {
+		paths = append(paths, "prometheus.cluster_label")
+	}
+	if slices.Contains(get[[]string](d, "prometheus.keep_labels"), name) {
+		paths = append(paths, "prometheus.keep_labels")
+	}
+	for _, r := range get[[]CustomRule](d, customRulesKey) {
+		paths = append(paths, r.path+".labels."+name)
+	}
+	return lists.Filter(paths, d.isExplicit)
 }

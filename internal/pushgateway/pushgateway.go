@@ -54,9 +54,6 @@ type Group struct {
 	Type, Scenario string // the label of an empty one is omitted
 }
 
-// ScenarioLabel holds Group.Scenario. Its prefix keeps it apart from the labels that a site already uses.
-const ScenarioLabel = "benchmark_scenario"
-
 // groupingKey returns the grouping key without the job. It includes the keep_labels, so that clusters with the same
 // name at different sites do not overwrite each other's metrics.
 func (g Gateway) groupingKey(group Group) map[string]string {
@@ -65,7 +62,7 @@ func (g Gateway) groupingKey(group Group) map[string]string {
 		key["type"] = group.Type
 	}
 	if group.Scenario != "" {
-		key[ScenarioLabel] = group.Scenario
+		key[config.ScenarioLabel] = group.Scenario
 	}
 	return key
 }
