@@ -45,3 +45,13 @@ func TestCtlSnapshotCommandsWorkWithObjectStore(t *testing.T) {
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "other")
 	run(1, "secret access key is wrong", "snapshot", "save")
 }
+
+func TestSnapshotSaveStaysInsideTheBackupDirectory(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "monitor.yml")
+	write(t, file, "clusters: [{name: ../east, endpoints: ['127.0.0.1:1']}]\nbackup: {directory: backups}")
+
+	code, _, stderr := runCommand(t, "ctl", "--config.file="+file, "snapshot", "save", "--keep=1")
+	if code != 2 || !strings.Contains(stderr, "FILE is required") {
+		t.Errorf("exit code %d: %s", code, stderr)
+	}
+}

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -11,7 +12,9 @@ import (
 type Backups struct {
 	// Place is the location of the backups: a directory, a glob pattern, or an address in an object store.
 	Place string
-	Store ObjectStore // connection settings, used if Place is in an object store
+	// Foreign is true if the cluster's name has led to a Place that is not its own. Nothing may be saved or deleted there.
+	Foreign bool
+	Store   ObjectStore // connection settings, used if Place is in an object store
 	// Watched is true if the serve command monitors the backups.
 	Watched bool
 	// Proven is true if a warning should be raised when no backup has recently passed a test restore.
@@ -34,46 +37,53 @@ var backupKeys = []key{
 
 // backups returns the backup settings of the cluster at path.
 func (d *document) backups(path string) Backups {
-	location, all := d.filename(path+".backups"), d.filename("backup.directory")
-	switch {
-	case location != "":
-	case all == "":
-		return Backups{Store: d.objectStore()} // the ctl command needs Store for s3:// addresses in its arguments
-	case d.hasClusterList() && IsObjectAddress(all):
-		location = strings.TrimSuffix(all, "/") + "/" + d.backupSubdirectory(path)
-	case d.hasClusterList():
-		location = filepath.Join(all, d.backupSubdirectory(path))
-	default:
-		location = all
+	b := Backups{
+		Place: cmp.Or(d.filename(path+".backups"), d.filename("backup.directory")), Store: d.objectStore(),
+		Watched: get[bool](d, "features.backup_monitoring"), Proven: get[bool](d, "backup.verify"),
 	}
-	return Backups{Place: location, Store: d.objectStore(), Watched: get[bool](d, "features.backup_monitoring"), Proven: get[bool](d, "backup.verify")}
-}
+	if b.Place == "" {
+		return Backups{Store: b.Store} // the ctl command needs Store for s3:// addresses in its arguments
+	}
+	if d.hasValue(path+".backups") || !d.hasClusterList() {
+		return b
+	}
 
-// backupSubdirectory returns the subdirectory of backup.directory for the cluster at path, and records a problem
-// if the cluster's name gives it none of its own. A slash in the name separates directories.
-func (d *document) backupSubdirectory(path string) string {
 	name := get[string](d, path+".name")
 	subdirectory := subdirectoryFor(name)
-	refuse := func(why string) {
-		d.fail(d.settings[path+".name"].origin, path+".name",
+	if why := d.whyNoSubdirectory(name); why != "" {
+		b.Foreign, subdirectory = true, name // Existing backups are there, so they are still monitored.
+		d.warnUnusable(d.settings[path+".name"].origin, path+".name",
 			"the name %s cannot be a subdirectory of backup.directory, because %s: set backups for this cluster, or rename it", Quote(name), why)
 	}
 
+	if IsObjectAddress(b.Place) {
+		b.Place = strings.TrimSuffix(b.Place, "/") + "/" + subdirectory
+	} else {
+		b.Place = filepath.Join(b.Place, subdirectory)
+	}
+	return b
+}
+
+// whyNoSubdirectory returns "" if a cluster's name gives it a subdirectory of its own in backup.directory. A slash
+// in the name separates directories.
+func (d *document) whyNoSubdirectory(name string) string {
+	subdirectory := subdirectoryFor(name)
 	switch {
-	case name == "": // already reported
 	case subdirectory == "" || slices.Contains(strings.Split(filepath.ToSlash(name), "/"), ".."):
-		refuse("it leads to another directory")
+		return "it leads to another directory"
 	case strings.ContainsAny(name, "*?["):
-		refuse("it would be read as a pattern")
-	case name != subdirectory:
-		for _, other := range d.clusterPaths() {
-			otherName := get[string](d, other+".name")
-			if otherName != name && subdirectoryFor(otherName) == subdirectory && d.filename(other+".backups") == "" {
-				refuse("that of " + Quote(otherName) + " is the same")
-			}
+		return "it would be read as a pattern"
+	case name == subdirectory:
+		return ""
+	}
+
+	for _, other := range d.clusterPaths() {
+		otherName := get[string](d, other+".name")
+		if otherName != name && subdirectoryFor(otherName) == subdirectory && !d.hasValue(other+".backups") {
+			return "that of " + Quote(otherName) + " is the same"
 		}
 	}
-	return subdirectory
+	return ""
 }
 
 // subdirectoryFor returns a cluster's name as a clean, relative path with slashes.

@@ -51,11 +51,13 @@ func TestEachClusterHasItsOwnBackupDirectory(t *testing.T) {
 			}
 
 			f, _, err := Load(file, Overrides{})
-			switch {
-			case err != nil && (want != "" || !strings.Contains(err.Error(), "clusters[0].name")):
-				t.Errorf("%s: %v", name, err)
-			case err == nil && f.Clusters()[0].Backups.Place != directory+"/"+want, err == nil && want == "":
-				t.Errorf("%s is saved in %s", name, f.Clusters()[0].Backups.Place)
+			if err != nil {
+				t.Fatalf("%s: %v", name, err)
+			}
+
+			b, refused := f.Clusters()[0].Backups, strings.Contains(f.Unusable().Error(), "clusters[0].name")
+			if refused != (want == "") || b.Foreign != refused || !refused && b.Place != directory+"/"+want {
+				t.Errorf("%s: %+v, with the problems %v", name, b, f.Unusable())
 			}
 		}
 	}

@@ -96,7 +96,7 @@ func (s *snapshotSave) run(ctx context.Context, stdout, stderr io.Writer) error 
 	}
 
 	if s.file == "" {
-		if c.Backups.Place == "" {
+		if c.Backups.Place == "" || c.Backups.Foreign {
 			return cli.UsageError(errors.New("FILE is required, because the configuration has no backup directory for this cluster"))
 		}
 		if strings.ContainsAny(c.Backups.Place, "*?[") {
