@@ -1,5 +1,5 @@
-// Package textfile reads user-written files as editors, shells and spreadsheets save them: in UTF-8, or
-// in UTF-16 with a byte-order mark, and with any system's line endings.
+// Package textfile reads user-written files as editors, shells and spreadsheets save them: in UTF-8 or
+// UTF-16, and with any system's line endings.
 package textfile
 
 import (
@@ -65,10 +65,22 @@ func read(name string, limit int64, regular bool) ([]byte, error) {
 		return fail(fmt.Errorf("the file is larger than %s", formatSize(limit)))
 	}
 
-	if data, err = Text(data); err != nil {
+	if data, err = Text(withByteOrderMark(data)); err != nil {
 		return fail(err)
 	}
 	return data, nil
+}
+
+// withByteOrderMark adds the missing mark to a file in UTF-16, whose first two characters are assumed to be Latin.
+func withByteOrderMark(data []byte) []byte {
+	switch {
+	case len(data) < 4:
+	case data[0] != 0 && data[1] == 0 && data[2] != 0 && data[3] == 0:
+		return append([]byte("\xff\xfe"), data...)
+	case data[0] == 0 && data[1] != 0 && data[2] == 0 && data[3] != 0:
+		return append([]byte("\xfe\xff"), data...)
+	}
+	return data
 }
 
 // formatSize formats a limit, which is a multiple of 1 KiB.
