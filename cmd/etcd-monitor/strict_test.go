@@ -98,14 +98,15 @@ func TestServeStartsDespiteHarmlessSettings(t *testing.T) {
 		flag, file, warning string
 		failsCheck          bool
 	}{
-		"console format":        {file: "logging: {format: console}"},
-		"replaced limit":        {file: "prometheus: {native_limits: {leases_per_hour: 5}}", warning: "use leases"},
-		"kept label":            {file: "prometheus: {keep_labels: [benchmark_scenario]}", warning: "choose another name", failsCheck: true},
-		"cluster label":         {file: "prometheus: {cluster_label: benchmark_scenario}", warning: "choose another name", failsCheck: true},
-		"label of a rule":       {file: "prometheus: {custom_rules: {EtcdMemberDown: {labels: {benchmark_scenario: a}}}}", warning: "choose another name", failsCheck: true},
-		"name of no directory":  {file: "clusters: [{name: 'a[1]', endpoints: ['127.0.0.1:1']}]\nbackup: {directory: b}", warning: "cannot be a subdirectory", failsCheck: true},
-		"UTF-16 without a mark": {file: "{\x00}\x00"},
-		"big-endian UTF-16":     {file: "\x00{\x00}"},
+		"console format":            {file: "logging: {format: console}"},
+		"replaced limit":            {file: "prometheus: {native_limits: {leases_per_hour: 5}}", warning: "use leases"},
+		"kept label":                {file: "prometheus: {keep_labels: [benchmark_scenario]}", warning: "choose another name", failsCheck: true},
+		"cluster label":             {file: "prometheus: {cluster_label: benchmark_scenario}", warning: "choose another name", failsCheck: true},
+		"label of a rule":           {file: "prometheus: {custom_rules: {EtcdMemberDown: {labels: {benchmark_scenario: a}}}}", warning: "choose another name", failsCheck: true},
+		"name of no directory":      {file: "clusters: [{name: 'a[1]', endpoints: ['127.0.0.1:1']}]\nbackup: {directory: b}", warning: "cannot be a subdirectory", failsCheck: true},
+		"UTF-16 without a mark":     {file: "{\x00}\x00"},
+		"big-endian UTF-16":         {file: "\x00{\x00}"},
+		"lenient web configuration": {flag: "--web.config.file", file: "http_server_config:\n  headers:\n    X-Frame-Options: 'deny'# a comment\n"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			file := filepath.Join(t.TempDir(), "file.yml")
