@@ -106,3 +106,26 @@ func TestRenderLeavesSecretsWithAlertmanagersUser(t *testing.T) {
 		}
 	}
 }
+
+func TestRenderedFilesAreReadableUnderAnyUmask(t *testing.T) {
+	defer syscall.Umask(syscall.Umask(0o077))
+	file, out := filepath.Join(t.TempDir(), "monitor.yml"), filepath.Join(t.TempDir(), "new")
+	write(t, file, "alerts: {slack: {enabled: true, webhook_url: 'https://chat.example/hunter2'}}")
+	if code, _, stderr := runCommand(t, "render", "all", "--config.file="+file, "--out="+filepath.Join(out, "site")); code != 0 {
+		t.Fatal(stderr)
+	}
+
+	etcdtest.OK(t, filepath.Walk(out, func(path string, info os.FileInfo, err error) error {
+		want := os.FileMode(0o644)
+		if err == nil && info.IsDir() {
+			want = 0o755
+		}
+		if strings.Contains(strings.TrimPrefix(path, out), "/secrets") {
+			want &= 0o700
+		}
+		if err == nil && info.Mode().Perm() != want {
+			t.Errorf("%s has the mode %o, want %o", path, info.Mode().Perm(), want)
+		}
+		return err
+	}))
+}

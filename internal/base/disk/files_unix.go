@@ -35,3 +35,10 @@ func Full(err error) bool {
 // Lock waits until no other process has locked the file, and locks it until it is closed. It does nothing on a
 // file system without locks.
 func Lock(file *os.File) { _ = unix.Flock(int(file.Fd()), unix.LOCK_EX) }
+
+// UseCommonUmask lets other users read the files that this process creates, as far as their modes allow, until
+// restore is called.
+func UseCommonUmask() (restore func()) {
+	previous := unix.Umask(0o022)
+	return func() { unix.Umask(previous) }
+}

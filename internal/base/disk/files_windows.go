@@ -71,3 +71,6 @@ func Lock(*os.File) {}
 
 // keepAccess has nothing to do on Windows, where files inherit their permissions from the directory.
 func keepAccess(*os.File, string, bool) error { return nil }
+
+// UseCommonUmask does nothing on Windows, which has no umask.
+func UseCommonUmask() (restore func()) { return func() {} }

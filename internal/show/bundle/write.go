@@ -12,6 +12,9 @@ import (
 // Write writes files under dir, replacing existing files with the same names. It leaves other files untouched.
 // If there is no room for all files, it replaces none.
 func Write(dir string, files []File) error {
+	// Prometheus, Alertmanager and Grafana run as other users. Secrets have their own modes.
+	defer disk.UseCommonUmask()()
+
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
