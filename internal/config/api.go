@@ -103,7 +103,7 @@ func (f *File) ThresholdOrigins(cluster string) map[string]Origin {
 			continue
 		}
 		for _, l := range thresholdSpecs {
-			origins[l.Name] = d.settings[d.effectivePath(path+".thresholds."+l.key)].origin
+			origins[l.name] = d.settings[d.effectivePath(path+".thresholds."+l.keyName())].origin
 		}
 	}
 	return origins

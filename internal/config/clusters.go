@@ -116,8 +116,8 @@ func metricsURL(e string) (string, error) {
 func (d *document) thresholds(path string) Thresholds {
 	t := Thresholds{}
 	for _, l := range thresholdSpecs {
-		if s := d.settings[d.effectivePath(path+".thresholds."+l.key)]; s.value != nil {
-			t[l.Name] = l.toBaseUnit(toFloat(s.value))
+		if s := d.settings[d.effectivePath(path+".thresholds."+l.keyName())]; s.value != nil {
+			t[l.name] = l.inBaseUnits(s.value)
 		}
 	}
 	return t

@@ -71,15 +71,15 @@ func buildKeys() []*key {
 
 	add("", []key{{path: "etcd", kind: kindSection, doc: "The cluster to monitor. Cannot be combined with `clusters`."}})
 	add("etcd.", clusterKeys)
-	add("etcd.thresholds.", withExportPreconditions(clusterThresholdKeys()))
+	add("etcd.thresholds.", clusterThresholdKeys())
 	add("", []key{{path: "clusters", kind: kindSectionList, doc: "The clusters to monitor, if there are several. Cannot be combined with `etcd`."}})
 	add("clusters[].", withoutFlags(clusterKeys))
-	add("clusters[].thresholds.", withExportPreconditions(clusterThresholdKeys()))
+	add("clusters[].thresholds.", clusterThresholdKeys())
 
 	add("", apiKeys)
 	add("", authKeys)
 	add("", serveKeys)
-	add("monitoring.thresholds.", withExportPreconditions(thresholdKeys()))
+	add("monitoring.thresholds.", lists.Map(thresholdSpecs, thresholdSpec.row))
 	add("", prometheusKeys)
 	add(nativeLimitsKey+".", nativeLimitKeys())
 	add("", alertKeys)

@@ -102,8 +102,10 @@ var clusterKeys = []key{
 // clusterThresholdKeys returns the keys of the per-cluster thresholds. These keys have no defaults and no flags,
 // because a threshold flag applies to all clusters.
 func clusterThresholdKeys() []key {
-	return lists.MapNonNil(thresholdSpecs, func(l thresholdSpec) key {
-		return key{path: l.key, kind: l.kind, derivedDefault: "as in `monitoring.thresholds`", check: l.check, doc: l.doc}
+	return lists.MapNonNil(thresholdSpecs, func(s thresholdSpec) key {
+		k := s.row()
+		k.def, k.derivedDefault, k.flag = "", "as in `monitoring.thresholds`", ""
+		return k
 	})
 }
 

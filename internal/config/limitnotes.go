@@ -28,8 +28,8 @@ func LimitNotes(f *File) []Warning {
 	d := f.c.doc
 	notes := limitNotes{doc: d}
 	d.eachChangedThreshold(func(path string, spec thresholdSpec, all Thresholds) {
-		notes.add(path, roundingNote(spec.Name, all.Value(spec.Name), "Etcd"))
-		notes.add(path, overlapNote(spec.Name, all))
+		notes.add(path, roundingNote(spec.name, all.Value(spec.name), "Etcd"))
+		notes.add(path, overlapNote(spec.name, all))
 		notes.add(path, d.unexportedNote(path, spec))
 	})
 
@@ -49,7 +49,7 @@ func NativeLimitNotes(f *File) []Warning {
 	}
 
 	d.eachChangedThreshold(func(path string, spec thresholdSpec, _ Thresholds) {
-		native := nativeLimitsKey + "." + spec.Name
+		native := nativeLimitsKey + "." + spec.name
 		if _, exists := d.settings[native]; exists && !d.isExplicit(native) {
 			notes.add(path, fmt.Sprintf("does not apply to the native rules, which use %s: set %s too", spec.def, native))
 		}
@@ -61,8 +61,8 @@ func NativeLimitNotes(f *File) []Warning {
 
 func (n *limitNotes) addNativeRounding(changed map[string]float64) {
 	for _, spec := range nativeLimitSpecs {
-		if limit, ok := changed[spec.Name]; ok {
-			n.add(nativeLimitsKey+"."+spec.Name, roundingNote(spec.Name, limit, "EtcdServer"))
+		if limit, ok := changed[spec.name]; ok {
+			n.add(nativeLimitsKey+"."+spec.name, roundingNote(spec.name, limit, "EtcdServer"))
 		}
 	}
 
@@ -77,8 +77,8 @@ func (d *document) eachChangedThreshold(visit func(path string, spec thresholdSp
 	for _, cluster := range d.clusterPaths() {
 		all := d.thresholds(cluster)
 		for _, spec := range thresholdSpecs {
-			if all.Value(spec.Name) != spec.Value {
-				visit(d.effectivePath(cluster+".thresholds."+spec.key), spec, all)
+			if all.Value(spec.name) != spec.defaultValue() {
+				visit(d.effectivePath(cluster+".thresholds."+spec.keyName()), spec, all)
 			}
 		}
 	}
@@ -105,9 +105,9 @@ func overlapNote(name string, all Thresholds) string {
 // unexportedNote says so if the rules cannot read a threshold. [Load] already warns about the thresholds
 // that have no other use.
 func (d *document) unexportedNote(path string, spec thresholdSpec) string {
-	appliedByExporter := spec.Name == ThresholdKeysFallRatio || spec.Name == ThresholdKeysFallMin
+	appliedByExporter := spec.name == ThresholdKeysFallRatio || spec.name == ThresholdKeysFallMin
 	reason := requireCollector("thresholds")(d, path)
-	if reason == "" || appliedByExporter || slices.Contains(ruleOnlyThresholds, spec.key) {
+	if reason == "" || appliedByExporter || slices.Contains(ruleOnlyThresholds, spec.keyName()) {
 		return ""
 	}
 	return fmt.Sprintf("acts like the default of %s in the alerts: %s", spec.def, reason)

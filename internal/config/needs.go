@@ -277,17 +277,6 @@ func requireNoDryRun(d *document, path string) string {
 // ruleOnlyThresholds lists the keys of the thresholds that only the alerting rules use.
 var ruleOnlyThresholds = []string{"max_leader_changes_per_hour", "max_error_rate", "max_pending_proposals"}
 
-// withExportPreconditions makes the thresholds in ruleOnlyThresholds require the Prometheus export and the thresholds
-// collector, because the rules read them from /metrics.
-func withExportPreconditions(thresholds []key) []key {
-	return lists.MapNonNil(thresholds, func(k key) key {
-		if slices.Contains(ruleOnlyThresholds, k.path) {
-			k.precondition = requireAll(requireTrue("features.prometheus_export"), requireCollector("thresholds"))
-		}
-		return k
-	})
-}
-
 // RuleOnlyThresholdFlags lists the flags of the thresholds that only the alerting rules use.
 func RuleOnlyThresholdFlags() []string {
 	return lists.MapNonNil(ruleOnlyThresholds, func(name string) string { return byPath["monitoring.thresholds."+name].flag })

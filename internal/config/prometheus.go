@@ -71,31 +71,31 @@ var nativeLimitSpecs = append(
 		ThresholdDBQuotaRatioCritical, ThresholdWALFsyncWarning, ThresholdWALFsyncCritical, ThresholdBackendCommit,
 		ThresholdWatchers, ThresholdLeases, ThresholdKeysFallRatio, ThresholdKeysFallMin),
 	thresholdSpec{
-		Name: LimitPeerRoundTrip, Value: 0.15, kind: kindSeconds, def: "150ms", check: checkPositive,
+		name: LimitPeerRoundTrip, kind: kindSeconds, def: "150ms", check: checkPositive,
 		doc: "Maximum round-trip time between members. The alert fires if most round trips take longer. " +
 			"The bucket boundaries are " + listBounds(peerBucketBounds) + ".",
 	},
 	thresholdSpec{
-		Name: LimitRequestDuration, Value: 1, kind: kindSeconds, def: "1s", check: checkPositive,
+		name: LimitRequestDuration, kind: kindSeconds, def: "1s", check: checkPositive,
 		doc: "Maximum 99th percentile request latency. The bucket boundaries are those of fsyncs or, " +
 			"if etcd exports extensive metrics, " + listBounds(grpcBucketBounds) + ".",
 	},
 )
 
 func thresholdSpecsNamed(names ...string) []thresholdSpec {
-	return slices.DeleteFunc(slices.Clone(thresholdSpecs), func(s thresholdSpec) bool { return !slices.Contains(names, s.Name) })
+	return slices.DeleteFunc(slices.Clone(thresholdSpecs), func(s thresholdSpec) bool { return !slices.Contains(names, s.name) })
 }
 
 func nativeLimitKeys() []key {
 	return lists.MapNonNil(nativeLimitSpecs, func(s thresholdSpec) key {
-		flag := "native-limit." + strings.ReplaceAll(s.Name, "_", "-")
-		return key{path: s.Name, kind: s.kind, def: s.def, check: s.check, flag: flag, doc: s.doc}
+		flag := "native-limit." + strings.ReplaceAll(s.name, "_", "-")
+		return key{path: s.name, kind: s.kind, def: s.def, check: s.check, flag: flag, doc: s.doc}
 	})
 }
 
 // NativeLimits lists the limits of the native rules, with their defaults.
 func NativeLimits() []Threshold {
-	return lists.MapNonNil(nativeLimitSpecs, func(s thresholdSpec) Threshold { return s.Threshold })
+	return lists.MapNonNil(nativeLimitSpecs, func(s thresholdSpec) Threshold { return Threshold{s.name, s.defaultValue()} })
 }
 
 // Prometheus returns the label conventions and native rule limits from the prometheus section.
@@ -114,8 +114,8 @@ func (f *File) Prometheus() promql.Site {
 		}
 	}
 	for _, s := range nativeLimitSpecs {
-		if value := toFloat(d.settings[nativeLimitsKey+"."+s.Name].value); value != s.Value {
-			site.Limits[s.Name] = value
+		if value := toFloat(d.settings[nativeLimitsKey+"."+s.name].value); value != s.defaultValue() {
+			site.Limits[s.name] = value
 		}
 	}
 	return site

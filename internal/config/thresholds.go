@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -13,7 +14,7 @@ type Threshold struct {
 	Value float64
 }
 
-// These are the values of Threshold.Name.
+// These are the values of Threshold.name.
 const (
 	ThresholdMaxLatency              = "max_latency_seconds"
 	ThresholdMaxDBSize               = "max_db_size_bytes"
@@ -43,18 +44,42 @@ type Thresholds map[string]float64
 // thresholdSpec defines a threshold and how it is written in the configuration file, which may use other
 // units such as milliseconds.
 type thresholdSpec struct {
-	Threshold        // name and default value, in base units
-	key       string // key in the configuration file
-	flag      string
-	kind      *kind
-	def       string // the default as written in the file, empty for none
-	check     check
-	// toBaseUnit converts a value from the file to base units.
-	toBaseUnit func(float64) float64
-	doc        string
+	key // its path and flag are set only if they do not follow from the name
+
+	name       string
+	toBaseUnit func(float64) float64 // nil if the file uses base units
 }
 
-func identity(v float64) float64         { return v }
+// row returns the threshold as a row of the table of keys.
+func (s thresholdSpec) row() key {
+	k := s.key
+	k.path = s.keyName()
+	k.flag = cmp.Or(k.flag, "threshold."+strings.ReplaceAll(s.name, "_", "-"))
+	if slices.Contains(ruleOnlyThresholds, k.path) { // The rules read them from /metrics.
+		k.precondition = requireAll(requireTrue("features.prometheus_export"), requireCollector("thresholds"))
+	}
+	return k
+}
+
+func (s thresholdSpec) keyName() string { return cmp.Or(s.path, s.name) }
+
+// inBaseUnits converts a value of the threshold's key.
+func (s thresholdSpec) inBaseUnits(value any) float64 {
+	if s.toBaseUnit == nil {
+		return toFloat(value)
+	}
+	return s.toBaseUnit(toFloat(value))
+}
+
+// defaultValue returns the default in base units, or 0 if there is none.
+func (s thresholdSpec) defaultValue() float64 {
+	value, err := s.kind.parse(s.def)
+	if err != nil {
+		return 0
+	}
+	return s.inBaseUnits(value)
+}
+
 func fromMilliseconds(v float64) float64 { return v / 1000 }
 func fromMebibytes(v float64) float64    { return v * (1 << 20) }
 func fromPercent(v float64) float64      { return v / 100 }
@@ -62,160 +87,100 @@ func fromPercent(v float64) float64      { return v / 100 }
 // thresholdSpecs lists all thresholds, in documentation order.
 var thresholdSpecs = []thresholdSpec{
 	{
-		Name: ThresholdMaxLatency, Value: 0.1,
-		key:  "max_latency_ms",
-		flag: "max-latency-ms",
+		name: ThresholdMaxLatency, path: "max_latency_ms", flag: "max-latency-ms",
 		kind: kindNumber, def: "100", check: checkPositive, toBaseUnit: fromMilliseconds,
 		doc: "Maximum 99th percentile probe latency, in milliseconds. " +
 			"Alerts round it up to a histogram bucket boundary: " + listBounds(probeBucketBounds) + ".",
 	},
 	{
-		Name: ThresholdMaxDBSize, Value: 8192 << 20,
-		key:  "max_database_size_mb",
-		flag: "max-db-size-mb",
+		name: ThresholdMaxDBSize, path: "max_database_size_mb", flag: "max-db-size-mb",
 		kind: kindNumber, def: "8192", check: checkPositive, toBaseUnit: fromMebibytes,
 		doc: "Maximum database size, in MiB.",
 	},
 	{
-		Name: ThresholdMinAvailableNodes, Value: 2,
-		key:  "min_available_nodes",
-		flag: "min-available-nodes",
-		kind: kindInt, def: "2", check: within(1, 1000), toBaseUnit: identity,
+		name: ThresholdMinAvailableNodes, flag: "min-available-nodes",
+		kind: kindInt, def: "2", check: within(1, 1000),
 		doc: "Minimum number of voting members that must be up. Capped at the size of the cluster.",
 	},
 	{
-		Name: ThresholdMaxLeaderChangesPerHour, Value: 3,
-		key:  "max_leader_changes_per_hour",
-		flag: "max-leader-changes",
-		kind: kindNumber, def: "3", check: checkPositive, toBaseUnit: identity,
+		name: ThresholdMaxLeaderChangesPerHour, flag: "max-leader-changes",
+		kind: kindNumber, def: "3", check: checkPositive,
 		doc: "Maximum number of leader changes per hour. It rises by one for each member beyond three, to allow for a rolling restart.",
 	},
 	{
-		Name: ThresholdMaxErrorRatio, Value: 0.05,
-		key:  "max_error_rate",
-		flag: "max-error-rate",
-		kind: kindNumber, def: "0.05", check: checkRatio, toBaseUnit: identity,
+		name: ThresholdMaxErrorRatio, path: "max_error_rate", flag: "max-error-rate",
+		kind: kindNumber, def: "0.05", check: checkRatio,
 		doc: "Maximum fraction of failed requests, from 0 to 1.",
 	},
 	{
-		Name: ThresholdMinFreeQuotaRatio, Value: 0.10,
-		key:  "min_disk_space_percent",
-		flag: "min-disk-space-percent",
+		name: ThresholdMinFreeQuotaRatio, path: "min_disk_space_percent", flag: "min-disk-space-percent",
 		kind: kindNumber, def: "10", check: within(0, 99), toBaseUnit: fromPercent,
 		doc: "Minimum free space as a percentage of etcd's space quota. This is not free file system space, which etcd does not report.",
 	},
 	{
-		Name: ThresholdMaxPendingProposals, Value: 100,
-		key:  "max_pending_proposals",
-		flag: "max-pending-proposals",
-		kind: kindNumber, def: "100", check: checkPositive, toBaseUnit: identity,
+		name: ThresholdMaxPendingProposals, flag: "max-pending-proposals",
+		kind: kindNumber, def: "100", check: checkPositive,
 		doc: "Maximum number of pending raft proposals per member.",
 	},
 	{
-		Name: ThresholdDBQuotaRatioWarning, Value: 0.80,
-		key:  "db_quota_ratio_warning",
-		flag: "threshold.db-quota-ratio-warning",
-		kind: kindNumber, def: "0.8", check: allChecks(checkPositive, checkRatio), toBaseUnit: identity,
+		name: ThresholdDBQuotaRatioWarning, kind: kindNumber, def: "0.8", check: allChecks(checkPositive, checkRatio),
 		doc: "Warning threshold for space quota usage, as a fraction from 0 to 1.",
 	},
 	{
-		Name: ThresholdDBQuotaRatioCritical, Value: 0.95,
-		key:  "db_quota_ratio_critical",
-		flag: "threshold.db-quota-ratio-critical",
-		kind: kindNumber, def: "0.95", check: allChecks(checkPositive, checkRatio), toBaseUnit: identity,
+		name: ThresholdDBQuotaRatioCritical, kind: kindNumber, def: "0.95", check: allChecks(checkPositive, checkRatio),
 		doc: "Critical threshold for space quota usage, as a fraction from 0 to 1.",
 	},
 	{
-		Name: ThresholdWALFsyncWarning, Value: 0.1,
-		key:  "wal_fsync_p99_seconds_warning",
-		flag: "threshold.wal-fsync-p99-seconds-warning",
-		kind: kindSeconds, def: "100ms", check: checkPositive, toBaseUnit: identity,
+		name: ThresholdWALFsyncWarning, kind: kindSeconds, def: "100ms", check: checkPositive,
 		doc: "Warning threshold for the 99th percentile WAL fsync duration. " +
 			"Unless the mean reaches them too, alerts round the fsync and commit thresholds up to a histogram bucket boundary: " +
 			listBounds(diskBucketBounds) + ".",
 	},
 	{
-		Name: ThresholdWALFsyncCritical, Value: 0.5,
-		key:  "wal_fsync_p99_seconds_critical",
-		flag: "threshold.wal-fsync-p99-seconds-critical",
-		kind: kindSeconds, def: "500ms", check: checkPositive, toBaseUnit: identity,
+		name: ThresholdWALFsyncCritical, kind: kindSeconds, def: "500ms", check: checkPositive,
 		doc: "Critical threshold for the 99th percentile WAL fsync duration.",
 	},
 	{
-		Name: ThresholdBackendCommit, Value: 0.25,
-		key:  "backend_commit_p99_seconds",
-		flag: "threshold.backend-commit-p99-seconds",
-		kind: kindSeconds, def: "250ms", check: checkPositive, toBaseUnit: identity,
+		name: ThresholdBackendCommit, kind: kindSeconds, def: "250ms", check: checkPositive,
 		doc: "Maximum 99th percentile backend commit duration.",
 	},
 	{
-		Name: ThresholdWatchers, Value: 10_000,
-		key:  "watchers",
-		flag: "threshold.watchers",
-		kind: kindNumber, def: "10000", check: checkPositive, toBaseUnit: identity,
+		name: ThresholdWatchers, kind: kindNumber, def: "10000", check: checkPositive,
 		doc: "Maximum number of watchers per member. Alerts also require that the number has grown.",
 	},
 	{
-		Name: ThresholdLeases, Value: 100_000,
-		key:  "leases",
-		flag: "threshold.leases",
-		kind: kindNumber, def: "100000", check: checkPositive, toBaseUnit: identity,
+		name: ThresholdLeases, kind: kindNumber, def: "100000", check: checkPositive,
 		doc: "Maximum number of leases in a cluster.",
 	},
 	{
-		Name: ThresholdMemory, Value: 0,
-		key:  "memory_bytes",
-		flag: "threshold.memory-bytes",
-		kind: kindSize, def: "", check: checkPositive, toBaseUnit: identity,
+		name: ThresholdMemory, kind: kindSize, check: checkPositive,
 		doc: "Maximum resident memory per member. There is no default, because the right value depends on the machine.",
 	},
 	{
-		Name: ThresholdCertificateWarning, Value: 14 * 24 * 3600,
-		key:  "certificate_warning_seconds",
-		flag: "threshold.certificate-warning-seconds",
-		kind: kindSeconds, def: "14d", check: checkPositive, toBaseUnit: identity,
+		name: ThresholdCertificateWarning, kind: kindSeconds, def: "14d", check: checkPositive,
 		doc: "Warning threshold for the time until a certificate expires.",
 	},
 	{
-		Name: ThresholdCertificateCritical, Value: 2 * 24 * 3600,
-		key:  "certificate_critical_seconds",
-		flag: "threshold.certificate-critical-seconds",
-		kind: kindSeconds, def: "2d", check: checkPositive, toBaseUnit: identity,
+		name: ThresholdCertificateCritical, kind: kindSeconds, def: "2d", check: checkPositive,
 		doc: "Critical threshold for the time until a certificate expires.",
 	},
 	{
-		Name: ThresholdSnapshotMaxAge, Value: 26 * 3600,
-		key:  "snapshot_max_age_seconds",
-		flag: "threshold.snapshot-max-age-seconds",
-		kind: kindSeconds, def: "26h", check: checkPositive, toBaseUnit: identity,
+		name: ThresholdSnapshotMaxAge, kind: kindSeconds, def: "26h", check: checkPositive,
 		doc: "Maximum age of the latest backup.",
 	},
 	{
-		Name: ThresholdKeysFallRatio, Value: 0.1,
-		key:  "keys_fall_ratio",
-		flag: "threshold.keys-fall-ratio",
-		kind: kindNumber, def: "0.1", check: allChecks(checkPositive, checkRatio), toBaseUnit: identity,
+		name: ThresholdKeysFallRatio, kind: kindNumber, def: "0.1", check: allChecks(checkPositive, checkRatio),
 		doc: "Report a possible mass deletion when this fraction of all keys (0 to 1) disappears within five minutes.",
 	},
 	{
-		Name: ThresholdKeysFallMin, Value: 100,
-		key:  "keys_fall_min",
-		flag: "threshold.keys-fall-min",
-		kind: kindNumber, def: "100", check: checkPositive, toBaseUnit: identity,
+		name: ThresholdKeysFallMin, kind: kindNumber, def: "100", check: checkPositive,
 		doc: "Minimum number of keys that must disappear before a possible mass deletion is reported, regardless of the fraction.",
 	},
 }
 
-// thresholdKeys returns the thresholds as rows of the table of keys.
-func thresholdKeys() []key {
-	return lists.MapNonNil(thresholdSpecs, func(l thresholdSpec) key {
-		return key{path: l.key, kind: l.kind, def: l.def, check: l.check, flag: l.flag, doc: l.doc}
-	})
-}
-
 // ThresholdNames lists the names of all thresholds, in documentation order.
 func ThresholdNames() []string {
-	return lists.MapNonNil(thresholdSpecs, func(l thresholdSpec) string { return l.Name })
+	return lists.MapNonNil(thresholdSpecs, func(l thresholdSpec) string { return l.name })
 }
 
 // Effective lists the thresholds that apply to a cluster, in documentation order. It omits thresholds that
@@ -224,14 +189,14 @@ func ThresholdNames() []string {
 func (t Thresholds) Effective(voters int, votersKnown bool) []Threshold {
 	list := make([]Threshold, 0, len(thresholdSpecs))
 	for _, d := range thresholdSpecs {
-		if _, set := t[d.Name]; !set && d.def == "" {
+		if _, set := t[d.name]; !set && d.def == "" {
 			continue
 		}
-		v := t.Value(d.Name)
-		if d.Name == ThresholdMinAvailableNodes && votersKnown {
+		v := t.Value(d.name)
+		if d.name == ThresholdMinAvailableNodes && votersKnown {
 			v = min(v, float64(voters))
 		}
-		list = append(list, Threshold{d.Name, v})
+		list = append(list, Threshold{d.name, v})
 	}
 	return list
 }
@@ -274,22 +239,14 @@ func (d *document) orderThresholds(section string) {
 	}
 }
 
-func (d *document) validateThresholds(path string, t Thresholds) {
-	for _, l := range thresholdSpecs {
-		if v := t[l.Name]; !(v >= 0 && v < 1e18) { // also rejects NaN
-			d.reportClusterError(path, clusterError{key: "thresholds." + l.key, format: formatValue(v) + " is not a valid threshold"})
-		}
-	}
-}
-
 // Value returns the threshold with that name, or its default.
 func (t Thresholds) Value(name string) float64 {
 	if v, ok := t[name]; ok {
 		return v
 	}
 	for _, l := range thresholdSpecs {
-		if l.Name == name {
-			return l.Value
+		if l.name == name {
+			return l.defaultValue()
 		}
 	}
 	panic("config: there is no threshold " + name)

@@ -6,25 +6,21 @@ import (
 	"strings"
 )
 
-// clusterError is a validation error in one of a cluster's keys. Its message may refer to a second key.
-type clusterError struct {
-	key    string // such as tls.key_file
-	format string // message, with %s in place of the other key if there is one
-	other  string
+// failInCluster records an error for a key of the cluster at path, unless that key already has one.
+func (d *document) failInCluster(path, name, message string) {
+	if key := path + "." + name; !d.hasProblem(key) {
+		d.fail(cmp.Or(d.settings[key].origin, d.sections[path]), key, "%s", message)
+	}
 }
 
-// reportClusterError records f as an error for the cluster at path, at the position where the offending key was set.
-func (d *document) reportClusterError(path string, f clusterError) {
-	key, other := d.effectivePath(path+"."+f.key), d.effectivePath(path+"."+f.other)
-	if d.hasProblem(key) {
-		return
+// failRelation is like failInCluster, for a message that ends with another key. That is named by its flag unless the
+// first key was set in the file.
+func (d *document) failRelation(path, name, relation, other string) {
+	otherName := lastSegment(other)
+	if k := byPath[path+"."+other]; k != nil && k.flag != "" && d.settings[path+"."+name].origin.Source > InFile {
+		otherName = "--" + k.flag
 	}
-	at := cmp.Or(d.settings[key].origin, d.sections[path])
-	name := lastSegment(other)
-	if k := byPath[other]; k != nil && k.flag != "" && at.Source > InFile {
-		name = "--" + k.flag
-	}
-	d.fail(at, key, "%s", strings.Replace(f.format, "%s", name, 1))
+	d.failInCluster(path, name, relation+" "+otherName)
 }
 
 // isExplicit reports whether a key was set explicitly, rather than by default.
@@ -33,34 +29,33 @@ func (d *document) isExplicit(path string) bool { return d.settings[path].origin
 // validateCluster checks that the keys of the cluster at path are complete and consistent.
 func (d *document) validateCluster(path string, c Cluster) {
 	if c.Name == "" {
-		d.reportClusterError(path, clusterError{key: "name", format: "the cluster has no name"})
+		d.failInCluster(path, "name", "the cluster has no name")
 	}
 	if len(c.Endpoints) == 0 && c.DNSSRV == "" && c.TargetsFile == "" {
-		d.reportClusterError(path, clusterError{key: "endpoints", format: "no endpoint given"})
+		d.failInCluster(path, "endpoints", "no endpoint given")
 	}
 	d.validateTLS(path, c)
 	d.validateAuth(path, c.Auth)
-	d.validateThresholds(path, c.Thresholds)
 }
 
 func (d *document) validateTLS(path string, c Cluster) {
 	t := c.TLS
 	switch {
 	case t.CertFile != "" && t.KeyFile == "":
-		d.reportClusterError(path, clusterError{key: "tls.cert_file", format: "needs %s", other: "tls.key_file"})
+		d.failRelation(path, "tls.cert_file", "needs", "tls.key_file")
 	case t.CertFile == "" && t.KeyFile != "":
-		d.reportClusterError(path, clusterError{key: "tls.key_file", format: "needs %s", other: "tls.cert_file"})
+		d.failRelation(path, "tls.key_file", "needs", "tls.cert_file")
 	}
 	if t.InsecureSkipVerify && t.CAFile != "" {
-		d.reportClusterError(path, clusterError{key: "tls.insecure_skip_verify", format: "cannot be combined with %s", other: "tls.ca_file"})
+		d.failRelation(path, "tls.insecure_skip_verify", "cannot be combined with", "tls.ca_file")
 	}
 	switch {
 	case len(c.Endpoints) == 0, slices.ContainsFunc(c.Endpoints, usesTLS):
 	case c.DiscoverMembers: // a discovered member may advertise an https URL, so TLS may be needed
 	case t.CAFile != "":
-		d.reportClusterError(path, clusterError{key: "tls.ca_file", format: "would be ignored, because all endpoints are http"})
+		d.failInCluster(path, "tls.ca_file", "would be ignored, because all endpoints are http")
 	case t.CertFile != "":
-		d.reportClusterError(path, clusterError{key: "tls.cert_file", format: "would be ignored, because all endpoints are http"})
+		d.failInCluster(path, "tls.cert_file", "would be ignored, because all endpoints are http")
 	}
 }
 
@@ -72,12 +67,12 @@ func usesTLS(endpoint string) bool {
 func (d *document) validateAuth(path string, a Auth) {
 	switch {
 	case a.Password != "" && a.PasswordFile != "":
-		d.reportClusterError(path, clusterError{key: "auth.password", format: "cannot be combined with %s", other: "auth.password_file"})
+		d.failRelation(path, "auth.password", "cannot be combined with", "auth.password_file")
 	case a.Username == "" && a.PasswordFile != "":
-		d.reportClusterError(path, clusterError{key: "auth.password_file", format: "needs %s", other: "auth.username"})
+		d.failRelation(path, "auth.password_file", "needs", "auth.username")
 	case a.Username == "" && a.Password != "":
-		d.reportClusterError(path, clusterError{key: "auth.password", format: "needs %s", other: "auth.username"})
+		d.failRelation(path, "auth.password", "needs", "auth.username")
 	case a.Username != "" && a.Password == "" && a.PasswordFile == "":
-		d.reportClusterError(path, clusterError{key: "auth.username", format: "needs %s", other: "auth.password_file"})
+		d.failRelation(path, "auth.username", "needs", "auth.password_file")
 	}
 }

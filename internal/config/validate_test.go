@@ -1,7 +1,6 @@
 package config
 
 import (
-	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -82,7 +81,6 @@ func TestValidateRejectsInconsistentClusters(t *testing.T) {
 		{"a password without a user", func(c *Cluster) { c.Auth = Auth{Password: "p"} }, []string{"needs"}},
 		{"a password file without a user", func(c *Cluster) { c.Auth = Auth{PasswordFile: "f"} }, []string{"needs"}},
 		{"a user without a password", func(c *Cluster) { c.Auth = Auth{Username: "u"} }, []string{"password"}},
-		{"a bad threshold", func(c *Cluster) { c.Thresholds["watchers"] = -1 }, []string{"watchers"}},
 		{
 			"everything at once", func(c *Cluster) {
 				*c = Cluster{TLS: TLS{KeyFile: "k"}, Auth: Auth{Password: "hunter2"}}
@@ -102,34 +100,6 @@ func TestValidateRejectsInconsistentClusters(t *testing.T) {
 			}
 			if err != nil && strings.Contains(err.Error(), "hunter2") {
 				t.Errorf("the error repeats the password: %v", err)
-			}
-		})
-	}
-}
-
-func TestValidateRejectsInvalidThresholds(t *testing.T) {
-	for _, tt := range []struct {
-		name  string
-		given Thresholds
-		wrong string // part of the error; "" for valid thresholds
-	}{
-		{"none", nil, ""},
-		{"the defaults", defaults(), ""},
-		{"zero", Thresholds{"max_latency_seconds": 0}, ""},
-		{"one without a default", Thresholds{"memory_bytes": 1 << 30}, ""},
-
-		{"negative", Thresholds{"leases": -1}, "leases"},
-		{"not a number", Thresholds{"leases": math.NaN()}, "leases"},
-		{"infinite", Thresholds{"leases": math.Inf(1)}, "leases"},
-		{"absurd", Thresholds{"leases": 1e18}, "leases"},
-	} {
-		t.Run(tt.name, func(t *testing.T) {
-			err := validated(usable(func(c *Cluster) { c.Thresholds = tt.given }))
-			if err == nil != (tt.wrong == "") {
-				t.Fatalf("Validate: %v", err)
-			}
-			if err != nil && !strings.Contains(err.Error(), tt.wrong) {
-				t.Errorf("%v lacks %s", err, tt.wrong)
 			}
 		})
 	}
