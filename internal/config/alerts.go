@@ -2,7 +2,6 @@ package config
 
 import (
 	"cmp"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -153,16 +152,7 @@ func (d *document) channelEnabled(channel string) bool {
 
 // absolutePath returns the file name in the configuration key at path as an absolute path. A relative name
 // would not work, because the program that opens the file has a different working directory.
-func (d *document) absolutePath(path string) string {
-	name := d.filename(path)
-	if name == "" {
-		return ""
-	}
-	if abs, err := filepath.Abs(name); err == nil {
-		return abs
-	}
-	return name
-}
+func (d *document) absolutePath(path string) string { return absolute(d.filename(path)) }
 
 // requiredKeys maps each channel to the keys that it requires. Each inner list contains alternatives, of
 // which one must be set.
@@ -175,7 +165,7 @@ var requiredKeys = map[string][][]string{
 
 // checkAlerts checks the enabled channels and the webhook token file.
 func (d *document) checkAlerts() {
-	d.checkNotBlank("alertmanager.webhook_token_file", "the file is empty")
+	d.checkNotBlank("alertmanager.webhook_token_file")
 	d.maskMisplacedSecrets()
 
 	for _, channel := range Channels {

@@ -182,7 +182,7 @@ func (d *document) checkAuth(clusters []Cluster) {
 	}
 
 	for _, name := range []string{"oidc.client_secret_file", "introspection.client_secret_file"} {
-		d.checkNotBlank(at+name, "the file is empty")
+		d.checkNotBlank(at + name)
 	}
 
 	for _, path := range d.elementPaths("api.auth.bindings") {

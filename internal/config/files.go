@@ -32,7 +32,7 @@ func (d *document) filename(path string) string {
 func (d *document) checkFiles(path string) {
 	d.checkCAFile(path + ".tls.ca_file")
 	d.checkKeyPair(path+".tls.cert_file", path+".tls.key_file")
-	d.checkNotBlank(path+".auth.password_file", "the file is empty")
+	d.checkNotBlank(path + ".auth.password_file")
 	d.checkOperationsFiles(path + ".operations")
 	if data, ok := d.readReferencedFile(path + ".file"); ok {
 		_, err := ParseTargets(d.filename(path+".file"), data, get[bool](d, path+".tls.enabled"))
@@ -79,10 +79,10 @@ func (d *document) readReferencedFile(key string) ([]byte, bool) {
 	return data, true
 }
 
-// checkNotBlank records message as an error if the file configured at key is empty or contains only white space.
-func (d *document) checkNotBlank(key, message string) {
+// checkNotBlank records an error if the file configured at key is empty or contains only white space.
+func (d *document) checkNotBlank(key string) {
 	if data, ok := d.readReferencedFile(key); ok && len(bytes.TrimSpace(data)) == 0 {
-		d.failForFile(key, message)
+		d.failForFile(key, "the file is empty")
 	}
 }
 

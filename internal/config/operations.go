@@ -43,5 +43,5 @@ func (d *document) checkOperationsFiles(path string) {
 		}
 	}
 	d.checkKeyPair(path+".cert_file", path+".key_file")
-	d.checkNotBlank(path+".password_file", "the file is empty")
+	d.checkNotBlank(path + ".password_file")
 }

@@ -54,14 +54,11 @@ func parseYAML(file string, data []byte) (*yaml.Node, *Problem) {
 		return fail(line, column, "invalid YAML: %s", message)
 	case len(docs) > 1:
 		return fail(docs[1].Line, docs[1].Column, "a second document begins here: a configuration file must have only one")
-	case len(docs) == 0, len(docs[0].Content) == 0, docs[0].Content[0].Tag == "!!null" && docs[0].Content[0].Value == "":
+	case len(docs) == 0, len(docs[0].Content) == 0, isNull(docs[0].Content[0]) && docs[0].Content[0].Value == "":
 		return fail(1, 1, "the file is empty")
 	}
 
 	top := docs[0].Content[0]
-	if top.Kind == yaml.AliasNode {
-		return fail(top.Line, top.Column, "%s", noAliasesMessage)
-	}
 	if line, column, why := MisleadingChar(top); why != "" {
 		return fail(line, column, "%s", why)
 	}
@@ -154,10 +151,6 @@ func estimateNodes(data []byte) int {
 	}
 	return n
 }
-
-// noAliasesMessage is the error message for anchors and aliases. They are rejected because they can make a small
-// file expensive to process, and errors hard to locate.
-const noAliasesMessage = "anchors and aliases are not supported: repeat the value, or quote it if it begins with & or *"
 
 // excerpt matches the places where the YAML parsers' errors quote the file.
 var excerpt = lazyregexp.New("(?s)(anchor|character) '.*'| `.*`| \\(value: .*|(invalid map key): .*")

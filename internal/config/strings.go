@@ -44,8 +44,7 @@ func (d *document) readStringMap(n *yaml.Node, path string, secret bool) any {
 
 // checkString reports whether n is a string, and records a problem if it is not.
 func (d *document) checkString(n *yaml.Node, path string, secret bool) bool {
-	if n.Kind == yaml.AliasNode || n.Anchor != "" {
-		d.fail(d.origin(n), path, "%s", noAliasesMessage)
+	if d.refuseAlias(n, path) {
 		return false
 	}
 	if n.Kind != yaml.ScalarNode || n.Tag != "!!str" {

@@ -31,11 +31,7 @@ func ParseTargets(file string, data []byte, secure bool) ([]string, error) {
 		dropNulls(group)
 
 		at := "[" + strconv.Itoa(i) + "]"
-		if !hasKind(group, yaml.MappingNode) {
-			d.fail(d.origin(group), at, "expected a mapping, got %s", describeNode(group, true))
-			continue
-		}
-		d.readSection(group, targetGroup, at)
+		d.readSection(group, targetGroup, at, d.origin(group))
 		for _, u := range d.parseURLs(at+".targets", func(e string) (string, error) { return parseSingleEndpoint(e, secure) }) {
 			if !seen[u] {
 				seen[u] = true

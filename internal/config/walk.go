@@ -76,11 +76,11 @@ func (d *document) warn(o Origin, path, format string, args ...any) {
 // walk validates the YAML node n against the schema s and stores its values. pos is the position of the
 // node's key, which errors use if the value is empty.
 func (d *document) walk(n *yaml.Node, s *node, path string, pos Origin) {
-	if n.Kind == yaml.AliasNode || n.Anchor != "" {
-		d.fail(d.origin(n), path, "%s", noAliasesMessage)
+	if d.refuseAlias(n, path) {
 		return
 	}
-	null := n.Kind == yaml.ScalarNode && n.Tag == "!!null" && n.Value == ""
+
+	null := isNull(n) && n.Value == ""
 	if !null {
 		pos = d.origin(n)
 	}
@@ -91,12 +91,21 @@ func (d *document) walk(n *yaml.Node, s *node, path string, pos Origin) {
 		d.readSectionList(n, s, path, pos)
 	case null: // a section whose keys are all commented out
 		d.sections[path] = pos
-	case !hasKind(n, yaml.MappingNode):
-		d.fail(pos, path, "expected %s, got %s", kindSection.expected, describeNode(n, true))
 	default:
-		d.sections[path] = pos
-		d.readSection(n, s, path)
+		d.readSection(n, s, path, pos)
 	}
+}
+
+const noAliasesMessage = "anchors and aliases are not supported: repeat the value, or quote it if it begins with & or *"
+
+// refuseAlias reports whether n is an alias or has an anchor, and records a problem if so. They can make a small
+// file expensive to process, and errors hard to locate.
+func (d *document) refuseAlias(n *yaml.Node, path string) bool {
+	refused := n.Kind == yaml.AliasNode || n.Anchor != ""
+	if refused {
+		d.fail(d.origin(n), path, "%s", noAliasesMessage)
+	}
+	return refused
 }
 
 // hasKind reports whether n is of that kind and has no custom tag.
@@ -105,10 +114,16 @@ func hasKind(n *yaml.Node, kind yaml.Kind) bool {
 }
 
 // readSection reads the keys of a mapping.
-func (d *document) readSection(n *yaml.Node, s *node, path string) {
+func (d *document) readSection(n *yaml.Node, s *node, path string, pos Origin) {
+	if !hasKind(n, yaml.MappingNode) {
+		d.fail(pos, path, "expected %s, got %s", kindSection.expected, describeNode(n, true))
+		return
+	}
+	d.sections[path] = pos
+
 	seen := map[string]Origin{}
-	for i := 0; i+1 < len(n.Content); i += 2 {
-		k, v := n.Content[i], n.Content[i+1]
+	for pair := range slices.Chunk(n.Content, 2) {
+		k, v := pair[0], pair[1]
 		at := d.origin(k)
 		if k.Kind != yaml.ScalarNode || k.Anchor != "" {
 			d.fail(at, path, "a key must be a plain string")
@@ -146,14 +161,8 @@ func (d *document) readSectionList(n *yaml.Node, s *node, path string, pos Origi
 	d.sections[path], d.listLengths[path] = pos, len(list)
 	for i, e := range list {
 		at := path + "[" + strconv.Itoa(i) + "]"
-		switch {
-		case e.Kind == yaml.AliasNode || e.Anchor != "":
-			d.fail(d.origin(e), at, "%s", noAliasesMessage)
-		case !hasKind(e, yaml.MappingNode):
-			d.fail(d.origin(e), at, "expected %s, got %s", kindSection.expected, describeNode(e, true))
-		default:
-			d.sections[at] = d.origin(e)
-			d.readSection(e, s, at)
+		if !d.refuseAlias(e, at) {
+			d.readSection(e, s, at, d.origin(e))
 		}
 	}
 }
