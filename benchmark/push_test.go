@@ -84,11 +84,11 @@ func gateway(t *testing.T) (g Gateway, read func(path string) string) {
 
 // sampleReport returns a report that uses every field.
 func sampleReport() Report {
-	s := newHistogram(fineDigits)
+	s := NewHistogram()
 	for i := range 1000 {
-		s.add(time.Duration(i+1) * 100 * time.Microsecond)
+		s.Add(time.Duration(i+1) * 100 * time.Microsecond)
 	}
-	r := Report{Schema: Schema, Cluster: "prod/eu 1", Type: Write, Throughput: 1234, Latency: s.distribution(true)}
+	r := Report{Schema: Schema, Cluster: "prod/eu 1", Type: Write, Throughput: 1234, Latency: s.Distribution(true)}
 	r.Operations = Operations{Succeeded: 1000, Failed: 3, NeverSent: 2}
 	r.Kinds = []KindReport{{Name: "write", Throughput: 1234}}
 	r.Errors = []ErrorReport{{Kind: "write", Code: "Unavailable", Count: 2}, {Kind: "read", Code: "Unavailable", Count: 1}}

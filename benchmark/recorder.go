@@ -19,8 +19,8 @@ const (
 	coarseDigits = 2
 )
 
-// histogram records a latency distribution in a fixed amount of memory.
-type histogram struct {
+// Histogram records a latency distribution in a fixed amount of memory.
+type Histogram struct {
 	hist *hdrhistogram.Histogram
 	sum  float64 // seconds
 	// min and max are the exact extremes. They are meaningless while the histogram is empty.
@@ -28,11 +28,15 @@ type histogram struct {
 	buckets  [len(latencyBuckets)]int64
 }
 
-func newHistogram(digits int) *histogram {
-	return &histogram{hist: hdrhistogram.New(1, maxLatency, digits)}
+// NewHistogram returns a histogram with three significant digits.
+func NewHistogram() *Histogram { return newHistogram(fineDigits) }
+
+func newHistogram(digits int) *Histogram {
+	return &Histogram{hist: hdrhistogram.New(1, maxLatency, digits)}
 }
 
-func (h *histogram) add(d time.Duration) {
+// Add records a duration.
+func (h *Histogram) Add(d time.Duration) {
 	d = max(d, 0)
 	if n := h.hist.TotalCount(); n == 0 || d < h.min {
 		h.min = d
@@ -47,11 +51,11 @@ func (h *histogram) add(d time.Duration) {
 	_ = h.hist.RecordValue(min(int64(d/latencyUnit), maxLatency)) // cannot fail, because the value is clamped
 }
 
-func (h *histogram) merge(o *histogram) {
-	if o.count() == 0 {
+func (h *Histogram) merge(o *Histogram) {
+	if o.Count() == 0 {
 		return
 	}
-	if h.count() == 0 || o.min < h.min {
+	if h.Count() == 0 || o.min < h.min {
 		h.min = o.min
 	}
 	h.max = max(h.max, o.max)
@@ -62,12 +66,13 @@ func (h *histogram) merge(o *histogram) {
 	h.hist.Merge(o.hist)
 }
 
-func (h *histogram) reset() {
+func (h *Histogram) reset() {
 	h.hist.Reset()
-	*h = histogram{hist: h.hist}
+	*h = Histogram{hist: h.hist}
 }
 
-func (h *histogram) count() int64 { return h.hist.TotalCount() }
+// Count returns the number of recorded durations.
+func (h *Histogram) Count() int64 { return h.hist.TotalCount() }
 
 // failureKey identifies failures that are counted together.
 type failureKey struct {
@@ -94,13 +99,13 @@ type recorder struct {
 
 	mu sync.Mutex // guards the fields below
 	// latency has one histogram per operation kind, measured from each operation's scheduled start.
-	latency []*histogram
+	latency []*Histogram
 	// service is like latency, but measured from each operation's actual start. It is nil in a closed
 	// loop, which has no schedule.
-	service []*histogram
+	service []*Histogram
 	// startDelay records how long after its scheduled time each operation started. It is nil in a closed
 	// loop.
-	startDelay *histogram
+	startDelay *Histogram
 	failures   map[failureKey]*failureCount
 	slice      *timeSlice
 	spare      *timeSlice
@@ -108,7 +113,7 @@ type recorder struct {
 
 // timeSlice accumulates the latencies and the numbers of operations for a short interval of a run.
 type timeSlice struct {
-	latency           *histogram
+	latency           *Histogram
 	succeeded, failed int64
 }
 
@@ -133,9 +138,9 @@ func newRecorder(endpoint string, kinds []kind, openLoop bool) *recorder {
 		failures: map[failureKey]*failureCount{}, slice: newTimeSlice(), spare: newTimeSlice(),
 	}
 	for range kinds {
-		r.latency = append(r.latency, newHistogram(fineDigits))
+		r.latency = append(r.latency, NewHistogram())
 		if openLoop {
-			r.service = append(r.service, newHistogram(fineDigits))
+			r.service = append(r.service, NewHistogram())
 		}
 	}
 	if openLoop {
@@ -147,14 +152,14 @@ func newRecorder(endpoint string, kinds []kind, openLoop bool) *recorder {
 // recordSuccess records a successful operation. The caller holds the lock.
 func (r *recorder) recordSuccess(kind int, due, started, ended int64) {
 	latency := time.Duration(ended - due)
-	r.latency[kind].add(latency)
+	r.latency[kind].Add(latency)
 	r.slice.succeeded++
 	if !r.timesEvents {
-		r.slice.latency.add(latency)
+		r.slice.latency.Add(latency)
 	}
 	if r.service != nil {
-		r.service[kind].add(time.Duration(ended - started))
-		r.startDelay.add(time.Duration(started - due))
+		r.service[kind].Add(time.Duration(ended - started))
+		r.startDelay.Add(time.Duration(started - due))
 	}
 }
 
@@ -328,8 +333,8 @@ func (s *series) progress(last Point, now time.Time) Progress {
 
 // quantile returns the q-quantile of the latencies, in seconds. It returns nil if there are too few
 // samples. The minimum is 10 or 1/(1-q), whichever is greater, so a p99 needs 100 samples.
-func (h *histogram) quantile(q float64) *float64 {
-	n := float64(h.count())
+func (h *Histogram) quantile(q float64) *float64 {
+	n := float64(h.Count())
 	if n < 10 || n*(1-q) < 1-1e-9 {
 		return nil
 	}

@@ -12,12 +12,12 @@ import (
 // TestHistogramQuantilesAreAccurate: accurate to three digits, exact at both ends, and missing if
 // there are too few samples.
 func TestHistogramQuantilesAreAccurate(t *testing.T) {
-	s := newHistogram(fineDigits)
+	s := NewHistogram()
 	exact := make([]float64, 0, 5000)
 	r := suite.Random(t)
 	for range 5000 {
 		d := time.Duration(math.Exp(r.NormFloat64()*2+14)) * time.Nanosecond
-		s.add(d)
+		s.Add(d)
 		exact = append(exact, d.Seconds())
 	}
 	slices.Sort(exact)
@@ -27,7 +27,7 @@ func TestHistogramQuantilesAreAccurate(t *testing.T) {
 			t.Errorf("p%g: %v, want %v", 100*q, *got, want)
 		}
 	}
-	d := s.distribution(true)
+	d := s.Distribution(true)
 	if *d.Min != exact[0] || *d.Max != exact[4999] || bucketSum(d) != 5000 {
 		t.Errorf("min %v, max %v, want %v, %v", *d.Min, *d.Max, exact[0], exact[4999])
 	}
@@ -35,21 +35,21 @@ func TestHistogramQuantilesAreAccurate(t *testing.T) {
 		0: {false, false, false, false}, 9: {false, false, false, false}, 10: {true, false, false, false},
 		20: {true, true, false, false}, 99: {true, true, false, false}, 100: {true, true, true, false}, 1000: {true, true, true, true},
 	} {
-		s := newHistogram(fineDigits)
+		s := NewHistogram()
 		for range n {
-			s.add(time.Millisecond)
+			s.Add(time.Millisecond)
 		}
-		d := s.distribution(false)
+		d := s.Distribution(false)
 		got := []bool{d.P50 != nil, d.P95 != nil, d.P99 != nil, d.P999 != nil}
 		if !slices.Equal(got, want) {
 			t.Errorf("%d values: percentiles present: %v, want %v", n, got, want)
 		}
 	}
-	long := newHistogram(fineDigits)
+	long := NewHistogram()
 	for range 100 {
-		long.add(3 * time.Hour) // longer than the histogram can record
+		long.Add(3 * time.Hour) // longer than the histogram can record
 	}
-	if got := long.distribution(false); *got.Max != 10800 || *got.P50 > 10800 || *got.P50 < 3600 {
+	if got := long.Distribution(false); *got.Max != 10800 || *got.P50 > 10800 || *got.P50 < 3600 {
 		t.Errorf("%v, %v", *got.Max, *got.P50)
 	}
 }

@@ -224,9 +224,9 @@ var latencyBuckets = [...]struct {
 	{name: ">500ms"},
 }
 
-// distribution summarises a histogram, optionally including its buckets.
-func (h *histogram) distribution(buckets bool) Distribution {
-	d := Distribution{Count: h.count()}
+// Distribution summarises a histogram, optionally including its buckets.
+func (h *Histogram) Distribution(buckets bool) Distribution {
+	d := Distribution{Count: h.Count()}
 	if d.Count > 0 {
 		d.Min, d.Max, d.Mean = new(h.min.Seconds()), new(h.max.Seconds()), new(h.sum/float64(d.Count))
 	}
@@ -348,9 +348,9 @@ type MemberReport struct {
 // totals holds the combined results from all of a phase's recorders.
 type totals struct {
 	kinds                      []kind
-	total, service, startDelay *histogram
-	byKind                     []*histogram
-	byEndpoint                 map[string]*histogram
+	total, service, startDelay *Histogram
+	byKind                     []*Histogram
+	byEndpoint                 map[string]*Histogram
 	failures                   map[failureKey]*failureCount
 	failedByEndpoint           map[string]int64 // number of failed operations per endpoint
 	succeeded                  int64
@@ -358,11 +358,11 @@ type totals struct {
 
 func newTotals(kinds []kind, recorders []*recorder) *totals {
 	t := &totals{
-		kinds: kinds, total: newHistogram(fineDigits), service: newHistogram(fineDigits), startDelay: newHistogram(coarseDigits),
-		byEndpoint: map[string]*histogram{}, failures: map[failureKey]*failureCount{}, failedByEndpoint: map[string]int64{},
+		kinds: kinds, total: NewHistogram(), service: NewHistogram(), startDelay: newHistogram(coarseDigits),
+		byEndpoint: map[string]*Histogram{}, failures: map[failureKey]*failureCount{}, failedByEndpoint: map[string]int64{},
 	}
 	for range kinds {
-		t.byKind = append(t.byKind, newHistogram(fineDigits))
+		t.byKind = append(t.byKind, NewHistogram())
 	}
 	for _, r := range recorders {
 		t.add(r)
@@ -377,7 +377,7 @@ func (t *totals) add(r *recorder) {
 	defer r.mu.Unlock()
 
 	if t.byEndpoint[r.endpoint] == nil {
-		t.byEndpoint[r.endpoint] = newHistogram(fineDigits)
+		t.byEndpoint[r.endpoint] = NewHistogram()
 	}
 
 	for i, s := range r.latency {
@@ -387,7 +387,7 @@ func (t *totals) add(r *recorder) {
 			t.byEndpoint[r.endpoint].merge(s)
 		}
 		if !t.kinds[i].derived {
-			t.succeeded += s.count()
+			t.succeeded += s.Count()
 		}
 	}
 
@@ -417,7 +417,7 @@ func (r *run) report(result phaseResult) Report {
 	}
 
 	t := newTotals(r.work.kinds(), result.recorders)
-	rep.Latency = t.total.distribution(true)
+	rep.Latency = t.total.Distribution(true)
 	rep.Operations = Operations{
 		Succeeded: t.succeeded, Unfinished: max(0, result.started-result.ended), NeverSent: result.neverSent,
 	}
@@ -427,8 +427,8 @@ func (r *run) report(result phaseResult) Report {
 	if c.Rate > 0 {
 		// The run ends with the last response, which may come before that operation's share of the schedule is over.
 		seconds = max(seconds, float64(result.ended)/c.Rate)
-		rep.Schedule = &Schedule{Offered: c.Rate, Achieved: perSecond(result.ended, seconds), Slip: t.startDelay.distribution(false)}
-		rep.Service = new(t.service.distribution(false))
+		rep.Schedule = &Schedule{Offered: c.Rate, Achieved: perSecond(result.ended, seconds), Slip: t.startDelay.Distribution(false)}
+		rep.Service = new(t.service.Distribution(false))
 	}
 
 	rep.Throughput = perSecond(t.succeeded, seconds)
@@ -465,11 +465,11 @@ func (r *Report) addErrors(kinds []kind, failures map[failureKey]*failureCount) 
 	})
 }
 
-func (r *Report) addKinds(kinds []kind, samples []*histogram, seconds float64) {
+func (r *Report) addKinds(kinds []kind, samples []*Histogram, seconds float64) {
 	for i, k := range kinds {
 		kr := KindReport{
-			Name: k.name, Read: k.read, Aside: k.derived, Succeeded: samples[i].count(),
-			Throughput: perSecond(samples[i].count(), seconds), Latency: samples[i].distribution(false),
+			Name: k.name, Read: k.read, Aside: k.derived, Succeeded: samples[i].Count(),
+			Throughput: perSecond(samples[i].Count(), seconds), Latency: samples[i].Distribution(false),
 		}
 		for _, e := range r.Errors {
 			if e.Kind == k.name {
@@ -480,12 +480,12 @@ func (r *Report) addKinds(kinds []kind, samples []*histogram, seconds float64) {
 	}
 }
 
-func (r *Report) addEndpoints(samples map[string]*histogram, failed map[string]int64, o *observer, seconds float64) {
+func (r *Report) addEndpoints(samples map[string]*Histogram, failed map[string]int64, o *observer, seconds float64) {
 	leaders := o.endpoints(LeaderOnly)
 	for endpoint, sample := range samples {
 		r.Endpoints = append(r.Endpoints, EndpointReport{
-			Endpoint: endpoint, Leader: slices.Contains(leaders, endpoint), Succeeded: sample.count(), Failed: failed[endpoint],
-			Throughput: perSecond(sample.count(), seconds), Latency: sample.distribution(false),
+			Endpoint: endpoint, Leader: slices.Contains(leaders, endpoint), Succeeded: sample.Count(), Failed: failed[endpoint],
+			Throughput: perSecond(sample.Count(), seconds), Latency: sample.Distribution(false),
 		})
 	}
 	slices.SortFunc(r.Endpoints, func(a, b EndpointReport) int { return cmp.Compare(a.Endpoint, b.Endpoint) })

@@ -244,8 +244,8 @@ func (w *watchedWrites) recordEvent(r *recorder, p *phase, value []byte, now tim
 	}
 
 	latency := time.Duration(p.since(now) - entry.due.Load())
-	r.latency[1].add(latency)
-	r.slice.latency.add(latency)
+	r.latency[1].Add(latency)
+	r.slice.latency.Add(latency)
 }
 
 // drain waits until every watcher has received an event for every write, or until the time limit

@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/benchmark"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/disk"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
@@ -47,14 +48,14 @@ func TestVerdictReflectsLatencyAndStalls(t *testing.T) {
 		"in memory":      {syncs: map[time.Duration]int{ms: 500}, report: Report{InMemory: true}, verdict: PassInMemory, reason: "no disk"},
 		"slow in memory": {syncs: map[time.Duration]int{20 * ms: 500}, report: Report{InMemory: true}, verdict: Fail, reason: "20 ms"},
 	} {
-		h := newHistogram()
+		h := benchmark.NewHistogram()
 		for d, n := range c.syncs {
 			for range n {
-				h.add(d)
+				h.Add(d)
 			}
 		}
 		r := c.report
-		r.Sync = h.distribution()
+		r.Sync = h.Distribution(true)
 		r.setVerdict(DefaultP99)
 
 		if r.Verdict != c.verdict || !strings.Contains(r.Reason, c.reason) {

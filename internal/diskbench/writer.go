@@ -12,6 +12,7 @@ import (
 
 	"go.etcd.io/etcd/client/pkg/v3/fileutil"
 
+	"github.com/etcd-monitor/etcd-monitor/benchmark"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/disk"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
@@ -40,7 +41,7 @@ type writer struct {
 	started time.Time
 
 	mu           sync.Mutex // guards the fields below
-	syncs        *histogram
+	syncs        *benchmark.Histogram
 	longestWrite time.Duration
 	currentCall  string // the operation in progress, or ""
 	callStarted  time.Time
@@ -48,7 +49,7 @@ type writer struct {
 }
 
 func newWriter(c Config, files *segments) *writer {
-	return &writer{config: c, files: files, started: time.Now(), syncs: newHistogram()}
+	return &writer{config: c, files: files, started: time.Now(), syncs: benchmark.NewHistogram()}
 }
 
 // supervise runs the writer until it finishes, ctx is done, or a call hangs. A hung call is reported as a
@@ -89,7 +90,7 @@ func (w *writer) abandonIfHung() (syncs int64, abandoned bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.abandoned = w.currentCall != "" && time.Since(w.callStarted) > w.config.Timeout
-	return w.syncs.count(), w.abandoned
+	return w.syncs.Count(), w.abandoned
 }
 
 // writeLog fills one segment after another until ctx is done. Only one segment exists at a time.
@@ -182,7 +183,7 @@ func (w *writer) timeCall(call string, do func() error) error {
 		}
 		return fmt.Errorf("cannot %s a file in %q: %w", call, w.config.Dir, err)
 	case call == callSync:
-		w.syncs.add(took)
+		w.syncs.Add(took)
 	case call == callWrite: // other calls are not recorded, as etcd makes them in the background
 		w.longestWrite = max(w.longestWrite, took)
 	}
@@ -196,7 +197,7 @@ func (w *writer) report() Report {
 
 	r := Report{
 		Schema: Schema, Directory: w.config.Dir, Started: w.started, Duration: time.Since(w.started).Seconds(),
-		RecordSize: recordSize, SegmentSize: segmentSize, Sync: w.syncs.distribution(),
+		RecordSize: recordSize, SegmentSize: segmentSize, Sync: w.syncs.Distribution(true),
 	}
 	r.Throughput = float64(r.Sync.Count) / r.Duration
 	if w.longestWrite > 0 {
