@@ -24,7 +24,7 @@ type Gateway struct {
 // GatewayOf returns the Pushgateway from a configuration.
 func GatewayOf(p config.Pushgateway) Gateway {
 	p.Job = cmp.Or(p.Job, DefaultJob)
-	return Gateway{Gateway: pushgateway.FromConfig(p)}
+	return Gateway{Pushgateway: p}
 }
 
 // DefaultJob is the default job label of the pushed results.
@@ -39,10 +39,8 @@ const (
 )
 
 // Push sends a run's outcome to the Pushgateway, grouped by cluster, type and scenario. A complete run
-// replaces the previous results; an incomplete run leaves them in place. If success is false, a successful or
-// missing outcome is pushed as OutcomeFailed.
-func (g Gateway) Push(ctx context.Context, r Report, success bool) error {
-	r.Outcome = r.pushedOutcome(success)
+// replaces the previous results; an incomplete run leaves them in place. The report must have its outcome.
+func (g Gateway) Push(ctx context.Context, r Report) error {
 	metrics := outcomeMetrics(r.Outcome, time.Now(), g.Interval)
 
 	send := g.Add
@@ -62,21 +60,6 @@ func (g Gateway) Push(ctx context.Context, r Report, success bool) error {
 		return fmt.Errorf("pushgateway: %w", err)
 	}
 	return send(ctx, r.Group(), gauges)
-}
-
-// pushedOutcome returns the outcome to push. It derives one if the report has none, and turns a
-// successful outcome into OutcomeFailed if success is false.
-func (r Report) pushedOutcome(success bool) Outcome {
-	outcome := OutcomePassed
-	if r.Missed() {
-		outcome = OutcomeMissed
-	}
-	outcome = cmp.Or(r.Outcome, outcome)
-
-	if outcome.Successful() && !success {
-		return OutcomeFailed
-	}
-	return outcome
 }
 
 // replacementMetrics returns the metrics that replace the Pushgateway group after a complete run:

@@ -44,7 +44,7 @@ func gaugesIn(t *testing.T, req *http.Request) map[string]float64 {
 // In this report, no two figures are equal, so that none can be pushed in place of another.
 func distinctReport() Report {
 	r := Report{
-		Cluster: "prod", Type: Mixed, Throughput: 1234, MaxErrors: 0.01,
+		Cluster: "prod", Type: Mixed, Throughput: 1234, MaxErrors: 0.01, Outcome: OutcomeMissed,
 		Operations: Operations{Succeeded: 2800, Failed: 12, NeverSent: 2, Unfinished: 9},
 		Kinds:      []KindReport{{Read: true, Throughput: 834}, {Throughput: 400}},
 		Errors:     []ErrorReport{{Code: "Unavailable", Count: 3}, {Code: "Unavailable", Count: 4}, {Code: "DeadlineExceeded", Count: 5}},
@@ -109,7 +109,7 @@ func TestPushUsesPUTToReplaceAndPOSTToAdd(t *testing.T) {
 
 		r := distinctReport()
 		r.Outcome = test.outcome
-		err := Gateway{URL: server.URL, Job: DefaultJob, Timeout: time.Minute}.Push(t.Context(), r, true)
+		err := Gateway{URL: server.URL, Job: DefaultJob, Timeout: time.Minute}.Push(t.Context(), r)
 		server.Close()
 		if err != nil || method != test.method || stillMissed != test.stillMissed {
 			t.Errorf("%s: %s, still missed: %t, error: %v", name, method, stillMissed, err)

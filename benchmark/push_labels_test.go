@@ -37,7 +37,7 @@ func TestTwoSitesShareAPushgateway(t *testing.T) {
 
 	// The runs without an interval must each find that of their own site.
 	for _, g := range []Gateway{at("eu/paris", time.Hour), at("new york", time.Minute), at("eu/paris", 0), at("new york", 0)} {
-		etcdtest.OK(t, g.Push(t.Context(), report, true))
+		etcdtest.OK(t, g.Push(t.Context(), report))
 	}
 	const rest = `,etcd="prod/eu 1",instance="",job="etcd-monitor-benchmark",type="write"} `
 	const paris, york = intervalMetric + `{cluster="eu/paris"` + rest + "3600\n", intervalMetric + `{cluster="new york"` + rest + "60\n"
@@ -64,7 +64,7 @@ func TestScenariosHaveTheirOwnGroups(t *testing.T) {
 	}
 	for _, commit := range []string{"old", "new"} {
 		for _, scenario := range scenarios {
-			etcdtest.OK(t, g.Push(t.Context(), report(scenario, commit), true))
+			etcdtest.OK(t, g.Push(t.Context(), report(scenario, commit)))
 		}
 	}
 

@@ -93,6 +93,7 @@ func sampleReport() Report {
 	r.Kinds = []KindReport{{Name: "write", Throughput: 1234}}
 	r.Errors = []ErrorReport{{Kind: "write", Code: "Unavailable", Count: 2}, {Kind: "read", Code: "Unavailable", Count: 1}}
 	r.SLOs = SLO{WriteThroughput: 2000, P99Seconds: 0.5}.evaluate(r, SLO{})
+	r.Outcome = OutcomeMissed
 	return r
 }
 
@@ -101,7 +102,7 @@ func TestGatewayPushesAndDeletesResults(t *testing.T) {
 	g, read := gateway(t)
 	g.Interval = time.Hour
 	r := sampleReport()
-	etcdtest.OK(t, g.Push(t.Context(), r, true))
+	etcdtest.OK(t, g.Push(t.Context(), r))
 	metrics := read("/metrics")
 	const labels = `cluster="prod/eu 1",instance="",job="etcd-monitor-benchmark",type="write"`
 	has := func(when string, want bool, lines ...string) {
@@ -133,7 +134,7 @@ func TestGatewayPushesAndDeletesResults(t *testing.T) {
 	}
 
 	// A failed run keeps the last successful results, and marks them as older.
-	etcdtest.OK(t, g.Push(t.Context(), Report{Cluster: r.Cluster, Type: r.Type}, false))
+	etcdtest.OK(t, g.Push(t.Context(), Report{Cluster: r.Cluster, Type: r.Type, Outcome: OutcomeFailed}))
 	metrics = read("/metrics")
 	has("after a failure", true, `etcd_monitor_benchmark_last_run_success{`+labels+`} 0`,
 		`etcd_monitor_benchmark_throughput_ops_per_second{`+labels+`} 1234`)
@@ -141,7 +142,7 @@ func TestGatewayPushesAndDeletesResults(t *testing.T) {
 	// A later success replaces everything, and removes what is no longer
 	// measured.
 	r.Errors = nil
-	etcdtest.OK(t, g.Push(t.Context(), r, true))
+	etcdtest.OK(t, g.Push(t.Context(), r))
 	metrics = read("/metrics")
 	if strings.Contains(metrics, "etcd_monitor_benchmark_errors{") {
 		t.Error("errors of an earlier run are still there")
@@ -150,9 +151,9 @@ func TestGatewayPushesAndDeletesResults(t *testing.T) {
 	// Only this group is deleted.
 	other := r
 	other.Type = Read
-	etcdtest.OK(t, g.Push(t.Context(), other, true))
+	etcdtest.OK(t, g.Push(t.Context(), other))
 	etcdtest.OK(t, g.Delete(t.Context(), pushgateway.Group{Cluster: r.Cluster, Type: r.Type}))
-	etcdtest.OK(t, g.Push(t.Context(), Report{Cluster: "next", Type: r.Type}, true)) // deletions are queued, and a push waits for them
+	etcdtest.OK(t, g.Push(t.Context(), Report{Cluster: "next", Type: r.Type, Outcome: OutcomePassed})) // deletions are queued, and a push waits for them
 	metrics = read("/metrics")
 	has("after the deletion", false, `etcd_monitor_benchmark_throughput_ops_per_second{`+labels+`} 1234`)
 	has("after the deletion", true,
@@ -161,11 +162,11 @@ func TestGatewayPushesAndDeletesResults(t *testing.T) {
 	// A manual run has no interval, and keeps that of the scheduled runs. Spaces and signs in
 	// the name of the cluster arrive as they are.
 	r.Cluster = "prod eu+1 100%"
-	etcdtest.OK(t, g.Push(t.Context(), r, true))
+	etcdtest.OK(t, g.Push(t.Context(), r))
 	manual := g
 	manual.Interval = 0
 	r.Throughput = 4321
-	etcdtest.OK(t, manual.Push(t.Context(), r, true))
+	etcdtest.OK(t, manual.Push(t.Context(), r))
 	metrics = read("/metrics")
 	const spaced = `cluster="prod eu+1 100%",instance="",job="etcd-monitor-benchmark",type="write"`
 	has("after a manual run", true, `etcd_monitor_benchmark_throughput_ops_per_second{`+spaced+`} 4321`,
@@ -173,12 +174,12 @@ func TestGatewayPushesAndDeletesResults(t *testing.T) {
 
 	wrong := g
 	wrong.Username, wrong.PasswordFile = "", ""
-	if err := wrong.Push(t.Context(), r, true); err == nil || !strings.Contains(err.Error(), "401") {
+	if err := wrong.Push(t.Context(), r); err == nil || !strings.Contains(err.Error(), "401") {
 		t.Errorf("without a password: %v", err)
 	}
 	wrong = g
 	wrong.CAFile = ""
-	if err := wrong.Push(t.Context(), r, true); err == nil || !strings.Contains(err.Error(), "certificate") {
+	if err := wrong.Push(t.Context(), r); err == nil || !strings.Contains(err.Error(), "certificate") {
 		t.Errorf("without the CA: %v", err)
 	}
 	silent, err := freeport.Listen() // nobody accepts its connections
@@ -186,7 +187,7 @@ func TestGatewayPushesAndDeletesResults(t *testing.T) {
 	defer silent.Close()
 	wrong = g
 	wrong.Timeout, wrong.URL = 200*time.Millisecond, "https://"+silent.Addr().String()
-	if err := wrong.Push(t.Context(), r, true); err == nil {
+	if err := wrong.Push(t.Context(), r); err == nil {
 		t.Error("unreachable gateway: no error")
 	}
 	interrupted, cancel := context.WithCancel(t.Context())
@@ -215,7 +216,7 @@ func TestPrometheusScrapesResults(t *testing.T) {
 	etcdtest.OK(t, err)
 	startTool(t, "prometheus", "--config.file="+file, "--storage.tsdb.path="+filepath.Join(dir, "data"), "--web.listen-address="+listen, "--log.level=error")
 	g := Gateway{URL: "http://" + addr, Job: DefaultJob, Interval: time.Hour}
-	etcdtest.Eventually(t, time.Minute, "the push to succeed", func() bool { return g.Push(t.Context(), sampleReport(), true) == nil })
+	etcdtest.Eventually(t, time.Minute, "the push to succeed", func() bool { return g.Push(t.Context(), sampleReport()) == nil })
 	query := func(expr string) string {
 		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+listen+"/api/v1/query?query="+url.QueryEscape(expr), nil)
 		etcdtest.OK(t, err)
@@ -241,7 +242,7 @@ func TestPrometheusScrapesResults(t *testing.T) {
 func TestGatewayErrorsHidePassword(t *testing.T) {
 	for _, url := range []string{"http://u:s3cret@127.0.0.1:1", "u:s3cret@127.0.0.1:1", "http://u:s3cret@127.0.0.1:port"} {
 		g := GatewayOf(config.Pushgateway{URL: url})
-		for _, err := range []error{g.Push(t.Context(), Report{}, true), g.Delete(t.Context(), pushgateway.Group{Cluster: "prod", Type: Write})} {
+		for _, err := range []error{g.Push(t.Context(), Report{}), g.Delete(t.Context(), pushgateway.Group{Cluster: "prod", Type: Write})} {
 			if err == nil || strings.Contains(err.Error(), "s3cret") || !strings.Contains(err.Error(), "pushgateway") {
 				t.Errorf("%s: %v", url, err)
 			}

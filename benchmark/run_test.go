@@ -61,7 +61,7 @@ func pushed(t *testing.T, r Report) map[string]float64 {
 	}))
 	defer server.Close()
 
-	etcdtest.OK(t, Gateway{URL: server.URL, Job: DefaultJob, Timeout: time.Minute, Interval: time.Hour}.Push(t.Context(), r, true))
+	etcdtest.OK(t, Gateway{URL: server.URL, Job: DefaultJob, Timeout: time.Minute, Interval: time.Hour}.Push(t.Context(), r))
 	return gauges
 }
 

@@ -19,7 +19,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
-	"github.com/etcd-monitor/etcd-monitor/internal/pushgateway"
 )
 
 // Plan holds the settings for scheduled benchmarks. Benchmarks write to etcd, so none are scheduled by
@@ -210,11 +209,11 @@ func (b *Runner) runScheduled(ctx context.Context, plan Plan, c config.Cluster) 
 	g.Interval = b.runTimes.period(c.Name, plan)
 	// Take the labels from c, because a reload may have removed the cluster from the configuration.
 	g.Naming = g.Naming.For(c)
-	if err := g.Push(context.WithoutCancel(ctx), report, finishedRun.Outcome.Successful()); err != nil {
+	if err := g.Push(context.WithoutCancel(ctx), report); err != nil {
 		b.log.Warn("cannot push benchmark results", "cluster", c.Name, "err", err)
 		return
 	}
-	b.log.Info("benchmark results pushed", "cluster", c.Name, "to", g.Destination(pushgateway.Group{Cluster: c.Name, Type: cfg.Type}))
+	b.log.Info("benchmark results pushed", "cluster", c.Name, "to", g.Destination(report.Group()))
 }
 
 var errNoOperationsCredentials = errors.New("operations are not enabled for this cluster; configure its operations credentials")

@@ -226,7 +226,7 @@ func pushReport(ctx context.Context, g benchmark.Gateway, r benchmark.Report, st
 	if g.URL == "" {
 		return nil
 	}
-	if err := g.Push(context.WithoutCancel(ctx), r, r.Outcome.Successful()); err != nil {
+	if err := g.Push(context.WithoutCancel(ctx), r); err != nil {
 		fmt.Fprintln(stderr, cli.WarningPrefix+err.Error())
 		return err
 	}

@@ -115,7 +115,8 @@ func (e ending) run(t *testing.T, gateway, cluster string, before earlierRun) bo
 		}
 		r.Latency.P99 = new(earlierFigure)
 		r.SLOs = []benchmark.SLOResult{{Name: "p99_latency", Target: 1, Actual: r.Latency.P99, Asked: true, Met: !before.missed}}
-		etcdtest.OK(t, benchmark.Gateway{URL: gateway, Job: benchmark.DefaultJob, Interval: 5 * time.Minute}.Push(t.Context(), r, true))
+		r = r.Conclude(t.Context(), nil)
+		etcdtest.OK(t, benchmark.Gateway{URL: gateway, Job: benchmark.DefaultJob, Interval: 5 * time.Minute}.Push(t.Context(), r))
 		<-time.After(time.Millisecond) // This is the resolution of the pushed times.
 	} else if before.scheduled {
 		flags = append(flags, "--pushgateway.expected-interval=5m")

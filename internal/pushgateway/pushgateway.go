@@ -32,20 +32,10 @@ const (
 
 // Gateway holds the URL and credentials of a Pushgateway, and the job name under which metrics are pushed.
 type Gateway struct {
-	URL, Job                  string
-	Username, PasswordFile    string
-	CAFile, CertFile, KeyFile string
-	InsecureSkipVerify        bool
-	Timeout                   time.Duration  // per request; 10 s if it is not positive
-	Naming                    *config.Naming // provides each cluster's grouping labels; may be nil
-}
+	config.Pushgateway
 
-// FromConfig returns a Gateway with the configured Pushgateway settings.
-func FromConfig(p config.Pushgateway) Gateway {
-	return Gateway{
-		URL: p.URL, Job: p.Job, Username: p.Username, PasswordFile: p.PasswordFile,
-		CAFile: p.CAFile, CertFile: p.CertFile, KeyFile: p.KeyFile, InsecureSkipVerify: p.InsecureSkipVerify,
-	}
+	Timeout time.Duration  // per request; 10 s if it is not positive
+	Naming  *config.Naming // provides each cluster's grouping labels; may be nil
 }
 
 // Group holds the labels that, together with the job, identify a group of metrics.

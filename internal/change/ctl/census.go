@@ -165,8 +165,8 @@ func (t *target) censusGateway(ctx context.Context) (pushgateway.Gateway, error)
 	if err != nil {
 		return pushgateway.Gateway{}, err
 	}
-	g := pushgateway.FromConfig(file.Benchmark().Pushgateway)
-	g.Job, g.Naming = censusJob, file.Naming()
+	g := pushgateway.Gateway{Pushgateway: file.Benchmark().Pushgateway, Naming: file.Naming()}
+	g.Job = censusJob
 	return g, nil
 }
 

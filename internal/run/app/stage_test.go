@@ -162,9 +162,9 @@ func (s *stage) benchmark(gateway string) {
 		if err != nil {
 			s.t.Fatal(err)
 		}
-		etcdtest.OK(s.t, to.Push(s.t.Context(), report, true))
+		etcdtest.OK(s.t, to.Push(s.t.Context(), report))
 	}
-	etcdtest.OK(s.t, to.Push(s.t.Context(), benchmark.Report{Cluster: s.names[1], Type: benchmark.Write}, false))
+	etcdtest.OK(s.t, to.Push(s.t.Context(), benchmark.Report{Cluster: s.names[1], Type: benchmark.Write, Outcome: benchmark.OutcomeFailed}))
 }
 
 // await waits until a query has a result.
