@@ -3,7 +3,6 @@ package benchmark
 import (
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -16,12 +15,7 @@ import (
 // settingsDiff lists the settings in which two runs differ.
 func settingsDiff(a, b Report) []string {
 	var out []string
-	x, errX := asMap(a.Settings)
-	y, errY := asMap(b.Settings)
-	if errors.Join(errX, errY) != nil {
-		return nil
-	}
-
+	x, y := a.Settings.byName(), b.Settings.byName()
 	x["engine"], y["engine"] = a.Engine, b.Engine
 	if a.Scenario != "" && b.Scenario != "" { // Naming a load keeps its baseline.
 		x["scenario"], y["scenario"] = a.Scenario, b.Scenario
@@ -37,13 +31,12 @@ func settingsDiff(a, b Report) []string {
 	return out
 }
 
-func asMap(v any) (map[string]any, error) {
-	raw, err := json.Marshal(v)
-	if err != nil {
-		return nil, err
-	}
-	m := map[string]any{}
-	return m, json.Unmarshal(raw, &m)
+// byName returns the settings under their names in JSON.
+func (s Settings) byName() map[string]any {
+	settings := map[string]any{}
+	text, _ := json.Marshal(s) // Validate admits only finite numbers.
+	_ = json.Unmarshal(text, &settings)
+	return settings
 }
 
 // environmentChanges lists conditions, such as the etcd version, that differ between the runs or

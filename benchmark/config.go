@@ -49,9 +49,6 @@ type Config struct {
 	Cluster config.Cluster
 	// Engine is one of the names that Engines returns. The default is EngineAuto.
 	Engine string
-	// EngineNote is a note about the engine to include in the report. If it is empty, the report shows
-	// the result of the self-check.
-	EngineNote string
 
 	Type        string
 	Connections int // TCP connections

@@ -1,7 +1,6 @@
 package benchmark
 
 import (
-	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -89,12 +88,9 @@ func (r Report) infoLabels() map[string]string {
 		labels[versionLabel] = versions
 	}
 
-	var settings map[string]json.RawMessage
-	text, _ := json.Marshal(r.Settings) // Validate admits only finite numbers.
-	_ = json.Unmarshal(text, &settings)
-	for name, value := range settings {
+	for name, setting := range r.Settings.byName() {
 		// The disk benchmark lacks most settings.
-		if value := strings.Trim(string(value), `"`); value != "" && value != "0" {
+		if value := formatSetting(setting); value != "" && value != "0" {
 			labels[settingPrefix+name] = value
 		}
 	}

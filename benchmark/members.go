@@ -35,31 +35,26 @@ func newMemberReports(before, after map[cluster.ID]cluster.Digest, v cluster.Ver
 func (m *MemberReport) fillFromDigests(before, after cluster.Digest) {
 	elapsed := after.At.Sub(before.At).Seconds()
 	fsync := after.HistogramIncrease(before, cluster.DigestWALFsync)
-	m.FsyncP99 = nilIfUnknown(fsync.Quantile(0.99))
+	m.FsyncP99 = fsync.Quantile(0.99).Ptr()
 	if fsync.Count > 0 && elapsed > 0 {
 		m.FsyncBusy, m.FsyncMean = new(fsync.Sum/elapsed), new(fsync.Sum/float64(fsync.Count))
 	}
 
 	commits := after.HistogramIncrease(before, cluster.DigestBackendCommit)
-	m.CommitP99 = nilIfUnknown(commits.Quantile(0.99))
+	m.CommitP99 = commits.Quantile(0.99).Ptr()
 	m.LongFsyncs, m.LongCommits = longSyncsOf(fsync, longFsync), longSyncsOf(commits, longCommit)
 
 	roundTrips := after.HistogramIncrease(before, cluster.DigestPeerRoundTrip)
-	m.PeerP99 = nilIfUnknown(roundTrips.Quantile(0.99))
+	m.PeerP99 = roundTrips.Quantile(0.99).Ptr()
 	if roundTrips.Count >= minRoundTrips {
-		m.PeerP25 = nilIfUnknown(roundTrips.Quantile(0.25))
+		m.PeerP25 = roundTrips.Quantile(0.25).Ptr()
 	}
 
-	m.Committed = nilIfUnknown(after.Increase(before, cluster.DigestProposalsCommitted))
-	m.FailedProposal = nilIfUnknown(after.Increase(before, cluster.DigestProposalsFailed))
-	m.SlowApplies = nilIfUnknown(after.Increase(before, cluster.DigestSlowApplies))
-	m.CPULimit = nilIfUnknown(after.Value(cluster.DigestGOMAXPROCS))
+	m.Committed = after.Increase(before, cluster.DigestProposalsCommitted).Ptr()
+	m.FailedProposal = after.Increase(before, cluster.DigestProposalsFailed).Ptr()
+	m.SlowApplies = after.Increase(before, cluster.DigestSlowApplies).Ptr()
+	m.CPULimit = after.Value(cluster.DigestGOMAXPROCS).Ptr()
 	if cpu, known := after.Increase(before, cluster.DigestCPU).Get(); known && elapsed > 0 {
 		m.CPUCores = new(cpu / elapsed)
 	}
-}
-
-// nilIfUnknown returns nil for an unknown value, which becomes null in JSON.
-func nilIfUnknown(v cluster.Opt[float64]) *float64 {
-	return v.Ptr()
 }

@@ -59,7 +59,7 @@ func execute(ctx context.Context, c Config, e rpc.Engine, selfCheck bool, measur
 	}
 
 	c.EndpointMode = o.c.EndpointMode // The preflight check replaces a mode that cannot work.
-	r := &run{driver: newDriver(ctx, c, e, o), engineNote: c.EngineNote}
+	r := &run{driver: newDriver(ctx, c, e, o)}
 	defer r.close()
 	id := runID()
 	r.keys, r.seed = newKeyspace(c, id), splitMix64(uint64(time.Now().UnixNano()))
@@ -78,7 +78,7 @@ func execute(ctx context.Context, c Config, e rpc.Engine, selfCheck bool, measur
 			cleanErr := r.clean(context.WithoutCancel(ctx), r.keys, c.CleanupTimeout/10)
 			return Report{}, errors.Join(err, cleanErr)
 		}
-		r.engineNote = cmp.Or(c.EngineNote, "self-check: its results match those of grpc")
+		r.engineNote = "self-check: its results match those of grpc"
 	}
 
 	if err := r.connect(r.ctx); err != nil {

@@ -80,8 +80,8 @@ func (s SLO) evaluate(r Report, informational SLO) []SLOResult {
 		out = append(out, result)
 	}
 
-	add("read_throughput", s.ReadThroughput, informational.ReadThroughput, nilIfUnknown(reads), reads.OK)
-	add("write_throughput", s.WriteThroughput, informational.WriteThroughput, nilIfUnknown(writes), writes.OK)
+	add("read_throughput", s.ReadThroughput, informational.ReadThroughput, reads.Ptr(), reads.OK)
+	add("write_throughput", s.WriteThroughput, informational.WriteThroughput, writes.Ptr(), writes.OK)
 	add("p99_latency", s.P99Seconds, informational.P99Seconds, r.Latency.P99, true)
 	if s.AskErrorRate {
 		rate := r.Operations.ErrorRate()

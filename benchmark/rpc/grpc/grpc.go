@@ -294,18 +294,12 @@ var _ encoding.CodecV2 = bytesCodec{}
 func (bytesCodec) Name() string { return "proto" }
 
 func (bytesCodec) Marshal(v any) (mem.BufferSlice, error) {
-	m, ok := v.(*[]byte)
-	if !ok {
-		return nil, fmt.Errorf("cannot encode %T: expected *[]byte", v)
-	}
+	m := v.(*[]byte)
 	return mem.BufferSlice{mem.Copy(*m, mem.DefaultBufferPool())}, nil
 }
 
 func (bytesCodec) Unmarshal(data mem.BufferSlice, v any) error {
-	m, ok := v.(*[]byte)
-	if !ok {
-		return fmt.Errorf("cannot decode into %T: expected *[]byte", v)
-	}
+	m := v.(*[]byte)
 	size := data.Len()
 	*m = slices.Grow((*m)[:0], size)[:size]
 	data.CopyTo(*m)
