@@ -38,18 +38,7 @@ func newProgress(w io.Writer, quiet bool) *progress {
 // sharesStream reports whether stdout and stderr end up in one file or pipe. They also do for the main process
 // of a container, because the runtime merges them in its log.
 func sharesStream(stdout, stderr io.Writer) bool {
-	if os.Getpid() == 1 {
-		return true
-	}
-
-	outFile, isOutFile := cli.Direct(stdout).(*os.File)
-	errFile, isErrFile := cli.Direct(stderr).(*os.File)
-	if !isOutFile || !isErrFile {
-		return false
-	}
-	outInfo, outErr := outFile.Stat()
-	errInfo, errErr := errFile.Stat()
-	return outErr == nil && errErr == nil && os.SameFile(outInfo, errInfo)
+	return os.Getpid() == 1 || cli.SameFile(cli.Direct(stdout), cli.Direct(stderr))
 }
 
 func (p *progress) show(s benchmark.Progress) {

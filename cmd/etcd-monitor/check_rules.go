@@ -21,38 +21,33 @@ import (
 func addCheckRules(check *kingpin.CmdClause) command {
 	cmd := check.Command("rules", "Check Prometheus rule files or PrometheusRule objects for unknown etcd-monitor metrics, "+
 		"unknown severities, missing annotations and invalid templates. To check the expressions, also run promtool check rules.")
-	return fileCheckCommand(cmd, func(file string, stdout io.Writer) error {
-		warnings, err := rules.CheckRules(file, isMetric)
-		for _, warning := range warnings {
-			fmt.Fprintf(stdout, "WARNING: %v\n", warning)
-		}
-		return err
-	})
+	return fileCheckCommand(cmd, func(file string) ([]error, error) { return rules.CheckRules(file, isMetric) })
 }
 
 func addCheckAlertmanager(check *kingpin.CmdClause) command {
 	cmd := check.Command("alertmanager", "Check Alertmanager configuration files, including problems that Alertmanager notices only when it sends an alert: missing secret files and failing templates. Run it on the Alertmanager host. "+
 		"To check the other values, also run amtool check-config.")
-	return fileCheckCommand(cmd, func(file string, stdout io.Writer) error {
+	return fileCheckCommand(cmd, func(file string) ([]error, error) {
 		warnings, err := filecheck.Alertmanager(file)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		for _, warning := range warnings {
-			fmt.Fprintf(stdout, "WARNING: %v\n", warning)
-		}
-		return nil
+		return warnings.Unwrap(), nil
 	})
 }
 
 // fileCheckCommand returns a command that calls the check function for each file argument and reports all
 // failures.
-func fileCheckCommand(cmd *kingpin.CmdClause, check func(file string, stdout io.Writer) error) command {
+func fileCheckCommand(cmd *kingpin.CmdClause, check func(file string) (warnings []error, _ error)) command {
 	files := cmd.Arg("FILE", "Files to check.").Required().Strings()
 	return command{name: cmd.FullCommand(), run: func(ctx context.Context, stdout, _ io.Writer) error {
 		var errs []error
 		for _, file := range *files {
-			_, err := textfile.Await(ctx, func() (struct{}, error) { return struct{}{}, check(file, stdout) })
+			warnings, err := textfile.Await(ctx, func() ([]error, error) { return check(file) })
+			for _, warning := range warnings {
+				fmt.Fprintf(stdout, "WARNING: %v\n", warning)
+			}
+
 			if err != nil {
 				errs = append(errs, err)
 				continue

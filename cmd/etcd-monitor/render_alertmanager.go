@@ -55,10 +55,7 @@ func (r *renderAlertmanager) run(ctx context.Context, stdout, stderr io.Writer) 
 		return err
 	}
 
-	exporter, err := exporterURL(c)
-	if err != nil {
-		return err
-	}
+	exporter := exporterURL(c)
 	routes, err := explainCustomRoutes(c, false)
 	if err != nil {
 		return err
@@ -178,17 +175,15 @@ func unroutedSeverities(c *config.File, custom promcheck.CustomRoutesReport) []s
 
 // exporterURL returns the URL at which Prometheus and Alertmanager can reach etcd-monitor. If
 // api.external_url is not set, it guesses the URL from the listen address.
-func exporterURL(c *config.File) (*url.URL, error) {
+func exporterURL(c *config.File) *url.URL {
 	if u := c.ExternalURL(); u != nil {
-		return u, nil
+		return u
 	}
+
 	address, _ := c.ListenAddress()
-	host, port, err := net.SplitHostPort(address)
-	if err != nil {
-		return nil, err
-	}
-	if ip := net.ParseIP(host); ip != nil && ip.IsUnspecified() || host == "" {
+	host, port, _ := net.SplitHostPort(address) // The configuration has been validated.
+	if host == "" || net.ParseIP(host).IsUnspecified() {
 		host = "localhost"
 	}
-	return &url.URL{Scheme: "http", Host: net.JoinHostPort(host, port)}, nil
+	return &url.URL{Scheme: "http", Host: net.JoinHostPort(host, port)}
 }

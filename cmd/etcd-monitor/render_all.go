@@ -98,9 +98,7 @@ func (r *renderAll) bundle(ctx context.Context, stderr io.Writer) (b bundle.Bund
 	}
 	printCustomRuleNotes(stderr, b.Config, b.RuleSets()...)
 
-	if b.Exporter, err = exporterURL(b.Config); err != nil {
-		return b, err
-	}
+	b.Exporter = exporterURL(b.Config)
 	routes, err := explainCustomRoutes(b.Config, !b.HasChannels())
 	if err != nil {
 		return b, err

@@ -24,57 +24,45 @@ func addRenderDashboards(render *kingpin.CmdClause, runbooks *string) command {
 	name := cmd.Arg("NAME", "Name of the dashboard to print.").String()
 	s := addOfflineSettings(cmd, append([]string{"prometheus.etcd_selector"}, labelKeys...)...)
 
-	return command{name: cmd.FullCommand(), run: func(ctx context.Context, stdout, stderr io.Writer) error {
+	return printCommand(cmd, func(ctx context.Context, stderr io.Writer) ([]byte, error) {
 		s.Warn(stderr, cli.NoEffectRule{When: *name != "" && *name != "native", Flags: "prometheus.etcd-selector", Why: "it applies only to the native dashboard"})
 		c, err := s.loadAndWarn(ctx, stderr, "prometheus")
 		if err != nil {
-			return err
+			return nil, err
 		}
 		render := func(name string) ([]byte, error) { return dashboards.Render(name, *runbooks, c.Prometheus()) }
 
 		all, err := dashboards.All()
 		if err != nil {
-			return err
+			return nil, err
 		}
+		names := lists.Map(all, func(d dashboards.Dashboard) string { return d.Name })
 
 		switch {
 		case *out != "" && *name != "":
-			return cli.UsageError(errors.New("NAME and --out cannot be combined: use NAME to print one dashboard, or --out to write them all"))
+			return nil, cli.UsageError(errors.New("NAME and --out cannot be combined: use NAME to print one dashboard, or --out to write them all"))
 		case *out != "":
-			return writeDashboards(stdout, all, *out, render)
+			return writeDashboards(names, *out, render)
 		}
 
 		text, err := render(*name)
 		if errors.Is(err, fs.ErrNotExist) {
-			return cli.UsageError(fmt.Errorf("there is no dashboard %q: use one of %s, or --out DIR to write them all", *name, dashboardNames(all)))
+			return nil, cli.UsageError(fmt.Errorf("there is no dashboard %q: use one of %s, or --out DIR to write them all", *name, strings.Join(names, ", ")))
 		}
-		if err == nil {
-			_, err = stdout.Write(text)
-		}
-		return err
-	}}
+		return text, err
+	})
 }
 
-func dashboardNames(all []dashboards.Dashboard) string {
-	list := lists.Map(all, func(d dashboards.Dashboard) string { return d.Name })
-	return strings.Join(list, ", ")
-}
-
-// writeDashboards writes all dashboards to a directory and prints the file names.
-func writeDashboards(stdout io.Writer, all []dashboards.Dashboard, dir string, render func(name string) ([]byte, error)) error {
+// writeDashboards writes the dashboards to a directory, and returns their paths as lines.
+func writeDashboards(names []string, dir string, render func(name string) ([]byte, error)) (paths []byte, _ error) {
 	var files []bundle.File
-	for _, d := range all {
-		text, err := render(d.Name)
+	for _, name := range names {
+		text, err := render(name)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		files = append(files, bundle.File{Name: d.Name + ".json", Text: text})
+		files = append(files, bundle.File{Name: name + ".json", Text: text})
+		paths = fmt.Appendln(paths, filepath.Join(dir, name+".json"))
 	}
-	if err := bundle.Write(dir, files); err != nil {
-		return err
-	}
-
-	paths := lists.Map(files, func(f bundle.File) string { return filepath.Join(dir, f.Name) })
-	_, err := fmt.Fprintln(stdout, strings.Join(paths, "\n"))
-	return err
+	return paths, bundle.Write(dir, files)
 }

@@ -47,14 +47,9 @@ func (f ruleFlags) options(c *config.File, path string) (rules.Options, error) {
 		return rules.Options{}, cli.UsageError(fmt.Errorf("--quota: %w", err))
 	}
 
-	exporter, err := exporterURL(c)
-	if err != nil {
-		return rules.Options{}, err
-	}
-
 	o := rules.Options{
 		Links: rules.Links{Runbooks: *f.runbooks, Dashboards: *f.grafana}, Site: c.Prometheus(), Quotas: quotas,
-		NoHelpers: !c.HelperAlerts(), Watchdog: c.WatchdogHasReceiver(), ExporterURL: exporter.String(),
+		NoHelpers: !c.HelperAlerts(), Watchdog: c.WatchdogHasReceiver(), ExporterURL: exporterURL(c).String(),
 	}
 	o = o.WithDataVolumes(c.DataVolumes())
 	o = o.WithCustomRules(c.CustomRules())

@@ -24,14 +24,8 @@ const LocalHelp = "Use the etcd on this host. Its endpoint, certificates and pla
 // set for a whole shell, and our own steps export it for etcdctl before they run ctl --local.
 const OverriddenByLocal = "ETCDCTL_ENDPOINTS"
 
-// Local implements --local. It returns the configuration with its clusters replaced by those that have a
-// member on this host, and a one-line summary of what was found.
-func Local(ctx context.Context, file *config.File) (_ *config.File, found string, _ error) {
-	file, _, found, err := LocalMembers(ctx, file)
-	return file, found, err
-}
-
-// LocalMembers is like Local, but also returns the host with the local members of each cluster, keyed by cluster name.
+// LocalMembers implements --local. It returns the configuration with its clusters replaced by those that have a member
+// on this host, the host with the local members of each cluster by name, and a one-line summary of what was found.
 func LocalMembers(ctx context.Context, file *config.File) (_ *config.File, _ map[string]*host.Host, found string, _ error) {
 	if file.HasExplicitEndpoints() {
 		return nil, nil, "", UsageError(errors.New("--local cannot be combined with endpoints from a flag, an ETCD_MONITOR_* variable or the configuration"))

@@ -39,12 +39,8 @@ func Direct(w io.Writer) io.Writer {
 
 // IsTerminal reports whether w writes to a terminal.
 func IsTerminal(w io.Writer) bool {
-	file, ok := Direct(w).(*os.File)
-	if !ok {
-		return false
-	}
-	info, err := file.Stat()
-	if err != nil || info.Mode()&os.ModeCharDevice == 0 {
+	info := fileInfo(Direct(w))
+	if info == nil || info.Mode()&os.ModeCharDevice == 0 {
 		return false
 	}
 	null, err := os.Stat(os.DevNull) // the null device is also a character device

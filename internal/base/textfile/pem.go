@@ -78,28 +78,29 @@ func Certificates(text []byte) ([]*x509.Certificate, error) {
 // MaxPEMBytes is the maximum size of a file with certificates or keys, in bytes.
 const MaxPEMBytes = 1 << 20
 
-// readPEMFile reads a file that is reloaded for each TLS handshake. It rejects named pipes, because reopening
+// readPEMFile parses a file that is reloaded for each TLS handshake. It rejects named pipes, because reopening
 // one blocks until it has a writer. Inherited pipes such as --cacert=<(...) are allowed: they are empty on
 // the second read, but do not block.
-func readPEMFile(name string) ([]byte, error) {
-	inherited := name == "/dev/stdin" || strings.HasPrefix(name, "/dev/fd/") || strings.HasPrefix(name, "/proc/self/fd/")
-	if inherited {
-		return Read(name, MaxPEMBytes)
+func readPEMFile[T any](name string, parse func([]byte) ([]T, error)) ([]T, error) {
+	readFile := ReadRegular
+	if name == "/dev/stdin" || strings.HasPrefix(name, "/dev/fd/") || strings.HasPrefix(name, "/proc/self/fd/") {
+		readFile = Read
 	}
-	return ReadRegular(name, MaxPEMBytes)
+	text, err := readFile(name, MaxPEMBytes)
+	if err != nil {
+		return nil, err
+	}
+
+	parsed, err := parse(text)
+	if err != nil {
+		return nil, &fs.PathError{Op: "read", Path: name, Err: err}
+	}
+	return parsed, nil
 }
 
 // ReadCertificates returns the certificates in a file, see Certificates.
 func ReadCertificates(name string) ([]*x509.Certificate, error) {
-	text, err := readPEMFile(name)
-	if err != nil {
-		return nil, err
-	}
-	certs, err := Certificates(text)
-	if err != nil {
-		return nil, &fs.PathError{Op: "read", Path: name, Err: err}
-	}
-	return certs, nil
+	return readPEMFile(name, Certificates)
 }
 
 // ReadPool returns the certificates in a file as a CA pool; see [Certificates].
@@ -117,16 +118,7 @@ func ReadPool(name string) (*x509.CertPool, error) {
 
 // ReadPEM returns the blocks of a PEM file without the surrounding text. It returns an error if there are no
 // blocks or a certificate is malformed; see [Certificates].
-func ReadPEM(name string) ([]byte, error) {
-	text, err := readPEMFile(name)
-	if err != nil {
-		return nil, err
-	}
-	if text, err = normalisePEM(text); err != nil {
-		return nil, &fs.PathError{Op: "read", Path: name, Err: err}
-	}
-	return text, nil
-}
+func ReadPEM(name string) ([]byte, error) { return readPEMFile(name, normalisePEM) }
 
 func normalisePEM(text []byte) ([]byte, error) {
 	blocks, err := PEM(text)
