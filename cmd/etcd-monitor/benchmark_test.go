@@ -29,6 +29,17 @@ func commandLine(ctx context.Context, line string, more ...string) (code int, st
 	return code, out.String(), errs.String()
 }
 
+// The warning says that the flag has no effect, so the request must still be sent.
+func TestPushgatewayPasswordWithoutUserIsIgnored(t *testing.T) {
+	gateway := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusAccepted) }))
+	defer gateway.Close()
+
+	code, _, stderr := commandLine(t.Context(), "benchmark write --pushgateway.delete --pushgateway.password-file=none --pushgateway.url="+gateway.URL)
+	if code != cli.ExitOK || !strings.Contains(stderr, "has no effect") {
+		t.Errorf("exit code %d: %s", code, stderr)
+	}
+}
+
 func TestBenchmarkRejectsInvalidArguments(t *testing.T) {
 	for line, want := range map[string]string{
 		"benchmark fly":                                      "fly",

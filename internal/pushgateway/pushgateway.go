@@ -197,8 +197,6 @@ func (g Gateway) client() (*http.Client, error) {
 	c := promconfig.DefaultHTTPClientConfig
 	if g.Username != "" {
 		c.BasicAuth = &promconfig.BasicAuth{Username: g.Username, PasswordFile: g.PasswordFile}
-	} else if g.PasswordFile != "" {
-		return nil, errors.New("a password file is set without a user name")
 	}
 	c.TLSConfig = promconfig.TLSConfig{
 		CAFile: g.CAFile, CertFile: g.CertFile, KeyFile: g.KeyFile, InsecureSkipVerify: g.InsecureSkipVerify,
