@@ -154,9 +154,9 @@ func (f *benchmarkFlags) run(ctx context.Context, kind string, stdout, stderr io
 		return cli.UsageError(err)
 	}
 
-	gateway := f.push.gateway(file)
-	if err := f.push.check(gateway); err != nil {
-		return cli.UsageError(err)
+	gateway, err := f.push.gateway(file)
+	if err != nil {
+		return err
 	}
 	if err := f.parseLabels(gateway, c.Cluster.Name); err != nil {
 		return cli.UsageError(err)

@@ -118,9 +118,8 @@ func (f *diskFlags) destination(ctx context.Context, stderr io.Writer) (dest dis
 	if err != nil {
 		return dest, err
 	}
-	dest.gateway = f.push.gateway(file)
-	if err := f.push.check(dest.gateway); err != nil {
-		return dest, cli.UsageError(err)
+	if dest.gateway, err = f.push.gateway(file); err != nil {
+		return dest, err
 	}
 
 	f.settings.Warn(stderr, f.push.noEffect(dest.gateway)...)

@@ -69,8 +69,8 @@ func parseGatewayURL(s string) (string, error) {
 }
 
 // gateway merges the Pushgateway flags with the configuration file. The file's credentials are not used if
-// --pushgateway.url specifies a different URL.
-func (f *pushFlags) gateway(file *config.File) benchmark.Gateway {
+// --pushgateway.url specifies a different URL. It is an error to give flags that need a Pushgateway without one.
+func (f *pushFlags) gateway(file *config.File) (benchmark.Gateway, error) {
 	p, configured := f.Pushgateway, file.Benchmark().Pushgateway
 	if p.URL == "" || p.URL == configured.URL {
 		p.URL = configured.URL
@@ -83,19 +83,15 @@ func (f *pushFlags) gateway(file *config.File) benchmark.Gateway {
 	p.Job = cmp.Or(p.Job, configured.Job)
 	g := benchmark.GatewayOf(p)
 	g.Interval, g.Naming = f.interval, file.Naming()
-	return g
-}
 
-// check rejects flags that have no effect without a Pushgateway.
-func (f *pushFlags) check(g benchmark.Gateway) error {
 	const needsGateway = " needs a Pushgateway: set --pushgateway.url or benchmark.pushgateway.url"
 	switch {
 	case g.URL == "" && f.delete:
-		return errors.New("--pushgateway.delete" + needsGateway)
+		return g, cli.UsageError(errors.New("--pushgateway.delete" + needsGateway))
 	case g.URL == "" && f.required:
-		return errors.New("--push-required" + needsGateway)
+		return g, cli.UsageError(errors.New("--push-required" + needsGateway))
 	}
-	return nil
+	return g, nil
 }
 
 // noEffect returns the flags that have no effect with the given Pushgateway settings.

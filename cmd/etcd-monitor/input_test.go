@@ -171,7 +171,7 @@ func usedByBenchmark(t *testing.T, kind string, flags []string) any {
 	if err != nil {
 		return refused(t, err)
 	}
-	gateway := f.push.gateway(file)
+	gateway, _ := f.push.gateway(file) // The settings are compared even if they lack a URL.
 	gateway.Naming.LabelsOf = nil // Functions are never equal.
 	return []any{c, gateway, f.push.delete, f.push.required, f.find, f.format, f.output, f.quiet}
 }

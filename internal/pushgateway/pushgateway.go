@@ -34,7 +34,7 @@ const (
 type Gateway struct {
 	config.Pushgateway
 
-	Timeout time.Duration  // per request; 10 s if it is not positive
+	Timeout time.Duration  // per request; 10 s if it is 0
 	Naming  *config.Naming // provides each cluster's grouping labels; may be nil
 }
 
@@ -84,8 +84,8 @@ func (g Gateway) Gauges(ctx context.Context, group Group, names ...string) (map[
 	var list struct {
 		Data []map[string]json.RawMessage `json:"data"` // the labels of each group, and its metrics by name
 	}
-	err := g.withClient(maxGroupListBytes, func(base string, client *http.Client) error {
-		request, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(base, "/")+"/api/v1/metrics", http.NoBody)
+	err := g.withClient(maxGroupListBytes, func(client *http.Client) error {
+		request, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(g.URL, "/")+"/api/v1/metrics", http.NoBody)
 		if err != nil {
 			return err
 		}
@@ -138,18 +138,13 @@ func (g Gateway) Destination(group Group) string {
 	for name, value := range g.groupingKey(group) {
 		labels[model.LabelName(name)] = model.LabelValue(value)
 	}
-
-	base, err := g.baseURL()
-	if err != nil {
-		base = "an invalid URL"
-	}
-	return fmt.Sprintf("%s as %s", base, labels)
+	return fmt.Sprintf("%s as %s", config.Masked(g.URL), labels)
 }
 
 // send makes one request for a group.
 func (g Gateway) send(ctx context.Context, group Group, request func(*push.Pusher) error) error {
-	return g.withClient(maxPushResponseBytes, func(base string, client *http.Client) error {
-		p := push.New(base, g.Job).Client(pathEscapingClient{ctx: ctx, client: client})
+	return g.withClient(maxPushResponseBytes, func(client *http.Client) error {
+		p := push.New(g.URL, g.Job).Client(pathEscapingClient{ctx: ctx, client: client})
 		for name, value := range g.groupingKey(group) {
 			p = p.Grouping(name, value)
 		}
@@ -157,40 +152,22 @@ func (g Gateway) send(ctx context.Context, group Group, request func(*push.Pushe
 	})
 }
 
-// withClient calls use with the URL and a client that reads responses of at most limit bytes.
-func (g Gateway) withClient(limit int64, use func(base string, client *http.Client) error) error {
-	base, err := g.baseURL()
-	if err != nil {
-		return fmt.Errorf("pushgateway: %w", err)
+// withClient calls use with a client that reads responses of at most limit bytes.
+func (g Gateway) withClient(limit int64, use func(client *http.Client) error) error {
+	// The URL appears in errors, so one with credentials must go no further.
+	if u, err := url.Parse(g.URL); err != nil || u.Hostname() == "" || u.User != nil {
+		return errors.New("pushgateway: the URL is malformed, or contains a user name or password")
 	}
-	client, err := g.client()
-	if err != nil {
-		return fmt.Errorf("pushgateway %s: %w", base, err)
-	}
-	defer client.CloseIdleConnections()
 
-	timeout := cmp.Or(max(g.Timeout, 0), defaultTimeout)
-	if err := use(base, webclient.New(client.Transport, timeout, limit)); err != nil {
-		return fmt.Errorf("pushgateway %s: %w", base, err)
+	client, err := g.client()
+	if err == nil {
+		defer client.CloseIdleConnections()
+		err = use(webclient.New(client.Transport, cmp.Or(g.Timeout, defaultTimeout), limit))
+	}
+	if err != nil {
+		return fmt.Errorf("pushgateway %s: %w", g.URL, err)
 	}
 	return nil
-}
-
-// baseURL returns the Pushgateway's URL. It rejects a URL that contains credentials, because the URL appears in
-// error messages.
-func (g Gateway) baseURL() (string, error) {
-	base := g.URL
-	if !strings.Contains(base, "://") {
-		base = "http://" + base
-	}
-	u, err := url.Parse(base)
-	switch {
-	case err != nil || u.Hostname() == "":
-		return "", errors.New("the URL is malformed")
-	case u.User != nil:
-		return "", errors.New("the URL contains a user name or password: set Username and PasswordFile instead")
-	}
-	return base, nil
 }
 
 func (g Gateway) client() (*http.Client, error) {
