@@ -61,11 +61,7 @@ func (f figureSpec) cost(value float64) float64 {
 // costs returns the figure's value in each time slice, converted with f.cost. It skips slices that
 // have no value.
 func (f figureSpec) costs(points []Point) []float64 {
-	costs := sliceValues(points, f.valueAt)
-	for i, v := range costs {
-		costs[i] = f.cost(v)
-	}
-	return costs
+	return lists.Map(sliceValues(points, f.valueAt), f.cost)
 }
 
 // runPair holds the inputs for comparing two runs.
@@ -219,13 +215,7 @@ func (r Report) contention() float64 {
 // sliceValues applies valueAt to each time slice and returns the positive results. This skips slices
 // in which no operation succeeded.
 func sliceValues(points []Point, valueAt func(Point) float64) []float64 {
-	var out []float64
-	for _, p := range points {
-		if v := valueAt(p); v > 0 {
-			out = append(out, v)
-		}
-	}
-	return out
+	return lists.Filter(lists.Map(points, valueAt), func(v float64) bool { return v > 0 })
 }
 
 // winsorize returns a copy of values in which the count highest and the count lowest are replaced with the

@@ -1,6 +1,7 @@
 package benchmark
 
 import (
+	"context"
 	"fmt"
 	"math"
 	"sync"
@@ -10,6 +11,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark/rpc"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
@@ -104,17 +106,10 @@ func (r *run) reportPreparation(written *atomic.Int64, total int64, plannedSecon
 	p := Progress{Phase: "populate", Total: total, P99: math.NaN(), Left: plannedSeconds}
 	r.c.progress(p)
 
-	stopped := make(chan struct{})
+	ctx, cancel := context.WithCancel(r.ctx)
 	var reporting sync.WaitGroup
 	reporting.Go(func() {
-		tick := time.Tick(time.Second)
-		for {
-			select {
-			case <-stopped:
-				return
-			case <-tick:
-			}
-
+		for background.Sleep(ctx, time.Second) {
 			done, elapsed := written.Load(), time.Since(start)
 			p.Rate = perSecond(done-p.Done, (elapsed - p.Elapsed).Seconds())
 			p.Done, p.Elapsed = done, elapsed
@@ -126,7 +121,7 @@ func (r *run) reportPreparation(written *atomic.Int64, total int64, plannedSecon
 	})
 
 	return func() {
-		close(stopped)
+		cancel()
 		reporting.Wait()
 	}
 }

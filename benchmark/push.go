@@ -9,6 +9,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/pushgateway"
 )
@@ -168,11 +169,8 @@ func resultMetrics(r Report) []metric {
 
 // MetricNames returns the names of all pushed metrics.
 func MetricNames() []string {
-	var names []string
-	for _, m := range slices.Concat(outcomeMetrics(OutcomeFailed, time.Time{}, 0), resultMetrics(Report{})) {
-		names = append(names, m.name)
-	}
-	return names
+	all := slices.Concat(outcomeMetrics(OutcomeFailed, time.Time{}, 0), resultMetrics(Report{}))
+	return lists.Map(all, func(m metric) string { return m.name })
 }
 
 // singleValue returns the value of a metric without labels.

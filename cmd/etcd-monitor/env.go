@@ -7,6 +7,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
@@ -24,22 +25,19 @@ var buildVariable = lazyregexp.New(`^ETCD_MONITOR_(TOOLS|SOAK|CENSUS_MIB|SEED|RE
 
 // unknownVariables returns a warning for each ETCD_MONITOR_ environment variable that no command uses.
 func unknownVariables(environ []string) []config.Warning {
-	var knownNames []string
+	knownNames := sync.OnceValue(knownVariables)
 	var warnings []config.Warning
 	for _, v := range environ {
 		name, value, _ := strings.Cut(v, "=")
 		if !strings.HasPrefix(name, "ETCD_MONITOR_") || value == "" || serviceLink.MatchString(v) || buildVariable.MatchString(v) {
 			continue
 		}
-		if knownNames == nil {
-			knownNames = knownVariables()
-		}
-		if slices.Contains(knownNames, name) {
+		if slices.Contains(knownNames(), name) {
 			continue
 		}
 
 		reason := "no command uses this variable"
-		if suggestion := config.ClosestMatch(name, knownNames); suggestion != "" {
+		if suggestion := config.ClosestMatch(name, knownNames()); suggestion != "" {
 			reason += " (did you mean " + suggestion + "?)"
 		}
 		warnings = append(warnings, cli.NoEffectWarning(config.Origin{Source: config.Environment, Name: name}, reason))

@@ -135,9 +135,7 @@ func (r *replayFlags) replay(ctx context.Context, h store.Archive, replay *remed
 
 		for _, p := range store.PointsOf(day.Rows) {
 			for _, proposal := range replay.Next(p) {
-				if err := printProposal(stdout, &proposal); err != nil {
-					return err
-				}
+				printProposal(stdout, &proposal)
 			}
 		}
 	}
@@ -163,19 +161,16 @@ func (r *replayFlags) loadRecords(ctx context.Context, h store.Archive, replay *
 	return err
 }
 
-func printProposal(w io.Writer, p *remedy.Proposal) error {
-	var b strings.Builder
-	fmt.Fprintf(&b, "%s  %s: %s\n", p.Plan.Time.UTC().Format(time.DateTime), p.Cluster, p.Summary())
+func printProposal(w io.Writer, p *remedy.Proposal) {
+	fmt.Fprintf(w, "%s  %s: %s\n", p.Plan.Time.UTC().Format(time.DateTime), p.Cluster, p.Summary())
 	steps := make([]string, len(p.Plan.Steps))
 	for i, s := range p.Plan.Steps {
 		steps[i] = strings.TrimSpace(strings.ReplaceAll(string(s.Action), "_", " ") + " " + s.Member)
 	}
 	if len(steps) > 0 {
-		fmt.Fprintf(&b, "  steps: %s\n", strings.Join(steps, ", "))
+		fmt.Fprintf(w, "  steps: %s\n", strings.Join(steps, ", "))
 	}
 	for _, reason := range p.Held {
-		fmt.Fprintf(&b, "  blocked: %s\n", reason)
+		fmt.Fprintf(w, "  blocked: %s\n", reason)
 	}
-	_, err := io.WriteString(w, b.String())
-	return err
 }
