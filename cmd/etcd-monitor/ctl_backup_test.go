@@ -48,7 +48,7 @@ func TestCtlSnapshotCommandsWorkWithObjectStore(t *testing.T) {
 
 func TestSnapshotSaveStaysInsideTheBackupDirectory(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "monitor.yml")
-	write(t, file, "clusters: [{name: ../east, endpoints: ['127.0.0.1:1']}]\nbackup: {directory: backups}")
+	write(t, file, "clusters: [{name: ../east, endpoints: ['"+notEtcd(t)+"']}]\nbackup: {directory: backups}")
 
 	code, _, stderr := runCommand(t, "ctl", "--config.file="+file, "snapshot", "save", "--keep=1")
 	if code != 2 || !strings.Contains(stderr, "FILE is required") {

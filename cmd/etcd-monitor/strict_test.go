@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -94,6 +96,7 @@ func TestCheckConfigIsAsStrictAsServe(t *testing.T) {
 
 // A new image starts without anyone having checked its configuration, and nothing is monitored if it stops.
 func TestServeStartsDespiteHarmlessSettings(t *testing.T) {
+	endpoint := notEtcd(t)
 	for name, c := range map[string]struct {
 		flag, file, warning string
 		failsCheck          bool
@@ -103,7 +106,7 @@ func TestServeStartsDespiteHarmlessSettings(t *testing.T) {
 		"kept label":                {file: "prometheus: {keep_labels: [benchmark_scenario]}", warning: "choose another name", failsCheck: true},
 		"cluster label":             {file: "prometheus: {cluster_label: benchmark_scenario}", warning: "choose another name", failsCheck: true},
 		"label of a rule":           {file: "prometheus: {custom_rules: {EtcdMemberDown: {labels: {benchmark_scenario: a}}}}", warning: "choose another name", failsCheck: true},
-		"name of no directory":      {file: "clusters: [{name: 'a[1]', endpoints: ['127.0.0.1:1']}]\nbackup: {directory: b}", warning: "cannot be a subdirectory", failsCheck: true},
+		"name of no directory":      {file: "clusters: [{name: 'a[1]', endpoints: ['" + endpoint + "']}]\nbackup: {directory: b}", warning: "cannot be a subdirectory", failsCheck: true},
 		"UTF-16 without a mark":     {file: "{\x00}\x00"},
 		"big-endian UTF-16":         {file: "\x00{\x00}"},
 		"lenient web configuration": {flag: "--web.config.file", file: "http_server_config:\n  headers:\n    X-Frame-Options: 'deny'# a comment\n"},
@@ -113,7 +116,7 @@ func TestServeStartsDespiteHarmlessSettings(t *testing.T) {
 			write(t, file, c.file)
 			args := []string{cmp.Or(c.flag, "--config.file") + "=" + file, "--web.listen-address=127.0.0.1:0"}
 			if !strings.HasPrefix(c.file, "clusters") {
-				args = append(args, "--endpoints=127.0.0.1:1")
+				args = append(args, "--endpoints="+endpoint)
 			}
 
 			if code, log := startAndStop(t, args...); code != cli.ExitOK || !strings.Contains(log, c.warning) {
@@ -124,4 +127,11 @@ func TestServeStartsDespiteHarmlessSettings(t *testing.T) {
 			}
 		})
 	}
+}
+
+// notEtcd returns the address of a server that belongs to the test, and is not etcd.
+func notEtcd(t *testing.T) string {
+	server := httptest.NewServer(http.NotFoundHandler())
+	t.Cleanup(server.Close)
+	return server.Listener.Addr().String()
 }
