@@ -172,7 +172,7 @@ func usedByBenchmark(t *testing.T, kind string, flags []string) any {
 		return refused(t, err)
 	}
 	gateway, _ := f.push.gateway(file) // The settings are compared even if they lack a URL.
-	gateway.Naming.LabelsOf = nil // Functions are never equal.
+	gateway.Naming.LabelsOf = nil      // Functions are never equal.
 	return []any{c, gateway, f.push.delete, f.push.required, f.find, f.format, f.output, f.quiet}
 }
 

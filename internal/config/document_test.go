@@ -65,7 +65,7 @@ Flags override environment variables, which override the file, which overrides t
 
 Validation is strict: unknown keys, duplicate keys and values of the wrong type are errors. All errors are reported at once, as ` + "`file:line:column: key: message`" + `, and an invalid file is not used at all. Anchors, aliases and multiple documents are not supported, and the maximum size is 1 MiB.
 
-` + "`check config`" + ` accepts the same flags and variables as ` + "`serve`" + `. It does not create files, open ports or make connections. If it accepts a configuration, the exporter will start with that configuration unless the listen address is unavailable. The check is stricter than the exporter in one case: it rejects a CORS origin that no browser would send, whereas the exporter only logs a warning.
+` + "`check config`" + ` accepts the same flags and variables as ` + "`serve`" + `. It does not create files, open ports or make connections. If it accepts a configuration, the exporter will start with that configuration unless the listen address is unavailable. The check is stricter than the exporter: it rejects values that can never work but do not affect monitoring, such as a CORS origin that no browser would send. The exporter only logs a warning.
 
 Warnings point out valid but suspicious settings, such as world-readable secrets or keys that have no effect. They appear in the log and in the output of ` + "`check config`" + `. The following settings have no effect and produce a warning that explains why:
 
