@@ -100,8 +100,12 @@ func TestMemberWithoutSpareWALNeedsARestart(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	m := usual(t, variables)
-	m.Run(remount + "mount -o remount,size=100m " + dataDir)
-	m.write()
+	m.comesUpAndWrites(0)
+
+	// tmpfs refuses at once what exceeds its size. A reservation that merely does not fit fills it for a moment, in which
+	// another write can end etcd.
+	m.Run("truncate -s 1M " + dataDir + "/member/wal/*.wal")
+	m.Run(remount + "mount -o remount,size=50m " + dataDir)
 	m.comesUp()
 	m.expect(diagnose, 3, "the next WAL file needs 64 MB")
 
