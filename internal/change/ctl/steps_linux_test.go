@@ -11,6 +11,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // A failed step stops the later steps, but not the operator's shell.
@@ -53,5 +54,31 @@ func TestPastedStepsStopAtFirstFailure(t *testing.T) {
 				t.Errorf("got %q, want %q: %v\n%s", got, want, err, out)
 			}
 		})
+	}
+}
+
+func TestLastStepLogsInOnlyOnPlannedHosts(t *testing.T) {
+	suite.Integration(t)
+	c := etcdtest.New(t, etcdtest.Options{Members: 2, Auth: etcdtest.Auth{RootPassword: "pw"}})
+	given, other := c.Member(0), c.Member(1)
+	t.Setenv("ETCDCTL_PASSWORD", "pw")
+
+	logins := func() float64 {
+		n, err := other.Metric(t.Context(), "grpc_server_started_total", map[string]string{"grpc_method": "Authenticate"})
+		etcdtest.OK(t, err)
+		return n
+	}
+	for peerURL, isPlanned := range map[string]bool{other.PeerURL(): true, "http://localhost:2380": false} {
+		call := step.Step{
+			Do: step.Verify, Ctl: "etcd-monitor ctl --user=root --endpoints=" + given.ClientURL(),
+			Expected: step.Expected{Members: []step.Member{{Name: other.Name(), PeerURLs: []string{peerURL}}}},
+		}.Call()
+
+		before := logins()
+		code, out, errs := runArgs(t, "step", call[strings.Index(call, "{"):len(call)-1])
+		if code != 0 || !strings.Contains(out, given.ClientURL()) || strings.Contains(errs, "not all members respond") ||
+			strings.Contains(out, other.ClientURL()) != isPlanned || (logins() > before) != isPlanned {
+			t.Errorf("%s: exit code %d, %v logins:\n%s%s", peerURL, code, logins()-before, out, errs)
+		}
 	}
 }

@@ -147,7 +147,7 @@ func (r *run) examine(flags []string) (seen finding) {
 		seen.doubts = append(seen.doubts, fmt.Sprintf("the keys could not be counted: %v.", err))
 	}
 
-	if r.RunCtl(r.ctx, append(flags, "endpoint", "status", "--cluster")) != nil {
+	if r.showStatus(flags, &facts) != nil {
 		seen.doubts = append(seen.doubts, "not all members respond at the client URLs in the member list. Run: etcd-monitor diagnose")
 	}
 
@@ -159,6 +159,34 @@ func (r *run) examine(flags []string) (seen finding) {
 			"If that operation is no longer running, release the lock with: %s unlock", holders[0], facts.Ctl(nil)))
 	}
 	return seen
+}
+
+// showStatus prints the status of the members at their listed client URLs. With a login, it leaves out those that the
+// operator has neither given nor read in the plan, because etcdctl sends the password to each of them.
+func (r *run) showStatus(flags []string, facts *ops.Facts) error {
+	if !facts.Connection.Auth.Enabled() {
+		return r.RunCtl(r.ctx, append(flags, "endpoint", "status", "--cluster"))
+	}
+
+	var urls []string
+	for _, listed := range facts.List {
+		for _, url := range listed.ClientURLs {
+			isGiven := slices.ContainsFunc(facts.Connection.Endpoints, func(e string) bool { return cluster.SameEndpoint(e, url) })
+			if isGiven || r.isOnPlannedHost(url) {
+				urls = append(urls, url)
+			} else {
+				r.say("%s is not asked for its status, because its host is not in the plan.", cluster.SafeEndpoint(url))
+			}
+		}
+	}
+
+	if len(urls) > 0 {
+		var err error
+		if flags, err = r.ctlFlags(facts.Ctl(urls)); err != nil {
+			return err
+		}
+	}
+	return r.RunCtl(r.ctx, append(flags, "endpoint", "status"))
 }
 
 // doubtAboutID says why the cluster's ID does not prove the result, or returns "".
