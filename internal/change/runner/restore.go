@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/disk"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
@@ -247,7 +248,7 @@ func (r *run) retire() error {
 
 	hasLeft := r.holdsOwnData(r.dir) && !r.isInUse(r.dir)
 	if !hasLeft {
-		err := r.requireYes("This machine has no restored data. If it is to stay a member, do the earlier steps here. Otherwise, stop its etcd for good with:")
+		err := r.requireYes("This machine has no restored data. If it is to stay a member, do the earlier steps here. Otherwise, take its etcd out of service with:")
 		if err != nil {
 			return err
 		}
@@ -258,7 +259,25 @@ func (r *run) retire() error {
 	if r.byHand = r.site.StopByHand(); r.byHand == "" && slices.Contains(r.Member.IDs, ownerOfData(r.dir)) {
 		r.will("", r.awaitUnused)
 	}
+	r.willKeepStopped()
 	return nil
+}
+
+// willKeepStopped keeps a former member from starting at boot; a parked manifest does that already. A machine that may
+// be meant to stay is left to the operator, because its member would be missing only after the next reboot.
+func (r *run) willKeepStopped() {
+	disable := "systemctl disable " + display.ShellQuote(r.site.Step("").Site.Unit)
+	isEnabled := r.unitProperty("UnitFileState") == "enabled"
+	isLeaving := r.record.Stage == untouched && (r.Yes || r.holdsOwnData(r.dir))
+
+	switch {
+	case isEnabled && isLeaving:
+		r.willRun(disable)
+	case isEnabled:
+		r.byHand = "If this machine leaves the cluster, keep etcd from starting at boot: " + disable
+	case r.site.Name == platform.Compose:
+		r.byHand = "If this machine leaves the cluster, remove etcd's container and service, or Docker may start it again."
+	}
 }
 
 // startRestored starts etcd, if it will find the restored data. The operator may have moved that to another disk.

@@ -114,6 +114,31 @@ func TestOnlyAStoppedFormerMemberNeedsNoYes(t *testing.T) {
 	}
 }
 
+func TestFormerMemberDoesNotReturnAtBoot(t *testing.T) {
+	for name, c := range map[string]struct {
+		data                      uint64
+		yes, isPrepared, disables bool
+	}{
+		"a former member":            {data: 4, disables: true},
+		"unknown data":               {data: 9},
+		"unknown data, confirmed":    {data: 9, yes: true, disables: true},
+		"it is about to be restored": {data: 1, yes: true, isPrepared: true},
+	} {
+		onMachine(t, platform.Systemd, func(m *machine) {
+			m.writeData(m.etcdDir, c.data)
+			m.answers["systemctl show -p UnitFileState etcd"], m.options.Yes = "UnitFileState=enabled", c.yes
+			if c.isPrepared {
+				m.do(prepareM1(m))
+			}
+
+			r := m.do(retire(m))
+			if slices.Contains(m.ran, "systemctl disable etcd") != c.disables || r.says("by hand") == c.disables {
+				m.t.Error(name, r)
+			}
+		})
+	}
+}
+
 func TestYesAndValuesReachCtlOnlyWhereTheyBelong(t *testing.T) {
 	onMachine(t, platform.Systemd, func(m *machine) {
 		m.options.Yes, m.options.Values["NAME"], m.options.Values["URL"] = true, "a b", "http://a:1"

@@ -118,7 +118,7 @@ func (r Restore) retireEntry() step.Entry {
 	s.Member.IDs = lists.Map(r.Listed, func(old cluster.ListedMember) step.ID { return step.ID(old.ID) })
 
 	entry := step.Entry{
-		Outline: formerMembers + ", if any: stops etcd for good",
+		Outline: formerMembers + ", if any: stops etcd, disables any unit",
 		Text:    "On any other machine of the old cluster, such as that of a learner, stop etcd. It must never start again with its old data.",
 		Step:    &s, After: r.Site.StopByHand(),
 	}
