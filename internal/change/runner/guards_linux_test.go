@@ -170,6 +170,11 @@ func TestStepsStopNoMemberOfAWorkingMajority(t *testing.T) {
 		}
 		return s
 	}
+	swap := func(m *machine) step.Step {
+		plan := m.restore(func(r *snapshot.Restore) { r.Quorum = quorum() })
+		m.do(plan.prepare[1])
+		return plan.swap
+	}
 	ownReset := func(m *machine) step.Step { s := m.part(2); s.Quorum.Survivor = 1; return s }
 
 	for name, c := range map[string]struct {
@@ -181,20 +186,25 @@ func TestStepsStopNoMemberOfAWorkingMajority(t *testing.T) {
 		answers map[string]string
 		want    string
 	}{
-		"it has no leader":            {step: (*machine).empty, member: 2, running: true, said: standings{2: idle(2)}, want: goesOn},
-		"it has a leader":             {step: (*machine).empty, member: 2, running: true, said: standings{2: led(2)}, want: refuses},
-		"another has a leader":        {step: (*machine).empty, member: 2, running: true, said: standings{2: idle(2), 3: led(3)}, want: refuses},
-		"it does not answer":          {step: (*machine).empty, member: 2, running: true, said: standings{3: idle(3)}, want: asks},
-		"another answers for it":      {step: (*machine).empty, member: 2, running: true, said: standings{2: idle(9)}, want: asks},
-		"a learner recalls a leader":  {step: (*machine).empty, member: 2, running: true, said: standings{2: {ID: 2, HasLeader: true, IsLearner: true}}, want: goesOn},
-		"a peer in the settings":      {step: withPeer, member: 2, running: true, said: standings{2: idle(2), 9: led(9)}, want: asks},
-		"it is stopped":               {step: (*machine).empty, member: 2, said: standings{1: led(1)}, want: goesOn},
-		"its unit runs on other data": {step: (*machine).empty, member: 2, answers: map[string]string{"systemctl show -p ActiveState etcd": "ActiveState=active"}, want: asks},
-		"the survivor is stopped":     {step: (*machine).force, member: 1, want: goesOn},
-		"a second cluster":            {step: (*machine).force, member: 1, said: standings{2: led(2)}, want: refuses},
-		"it is in the settings too":   {step: alsoAsPeer, member: 1, said: standings{2: led(2)}, want: refuses},
-		"a second cluster of k3s":     {on: platform.K3s, step: ownReset, member: 1, said: standings{2: led(2)}, want: refuses},
-		"k3s rejoins the survivor":    {on: platform.K3s, step: part(3), member: 2, said: standings{1: led(1)}, want: goesOn},
+		"it has no leader":               {step: (*machine).empty, member: 2, running: true, said: standings{2: idle(2)}, want: goesOn},
+		"it has a leader":                {step: (*machine).empty, member: 2, running: true, said: standings{2: led(2)}, want: refuses},
+		"another has a leader":           {step: (*machine).empty, member: 2, running: true, said: standings{2: idle(2), 3: led(3)}, want: refuses},
+		"it does not answer":             {step: (*machine).empty, member: 2, running: true, said: standings{3: idle(3)}, want: asks},
+		"another answers for it":         {step: (*machine).empty, member: 2, running: true, said: standings{2: idle(9)}, want: asks},
+		"a learner recalls a leader":     {step: (*machine).empty, member: 2, running: true, said: standings{2: {ID: 2, HasLeader: true, IsLearner: true}}, want: goesOn},
+		"a peer in the settings":         {step: withPeer, member: 2, running: true, said: standings{2: idle(2), 9: led(9)}, want: asks},
+		"it is stopped":                  {step: (*machine).empty, member: 2, said: standings{1: led(1)}, want: goesOn},
+		"it is stopped, others lead":     {step: (*machine).empty, member: 2, said: standings{1: led(1), 3: led(3)}, want: asks},
+		"another has joined already":     {step: (*machine).empty, member: 2, said: standings{1: led(1), 3: led(joinedID)}, want: goesOn},
+		"it is stopped before a restore": {step: swap, member: 1, said: standings{2: led(2), 3: led(3)}, want: asks},
+		"the others are restored":        {step: swap, member: 1, said: standings{2: led(restoredID)}, want: goesOn},
+		"k3s has its quorum again":       {on: platform.K3s, step: part(3), member: 2, said: standings{1: led(1), 3: led(3)}, want: asks},
+		"its unit runs on other data":    {step: (*machine).empty, member: 2, answers: map[string]string{"systemctl show -p ActiveState etcd": "ActiveState=active"}, want: asks},
+		"the survivor is stopped":        {step: (*machine).force, member: 1, want: goesOn},
+		"a second cluster":               {step: (*machine).force, member: 1, said: standings{2: led(2)}, want: refuses},
+		"it is in the settings too":      {step: alsoAsPeer, member: 1, said: standings{2: led(2)}, want: refuses},
+		"a second cluster of k3s":        {on: platform.K3s, step: ownReset, member: 1, said: standings{2: led(2)}, want: refuses},
+		"k3s rejoins the survivor":       {on: platform.K3s, step: part(3), member: 2, said: standings{1: led(1)}, want: goesOn},
 
 		"a majority has no leader":  {on: platform.KOps, step: remote, said: standings{1: idle(1), 2: idle(2)}, want: goesOn},
 		"one of three has none":     {on: platform.KOps, step: remote, said: standings{1: idle(1)}, want: asks},
@@ -213,14 +223,15 @@ func TestStepsStopNoMemberOfAWorkingMajority(t *testing.T) {
 				m.answers = c.answers
 				maps.Copy(m.standings, c.said)
 
+				s := c.step(m)
 				if c.want != goesOn {
-					m.refuses(c.step(m), c.want)
+					m.refuses(s, c.want)
 					m.options.Values[quorumIsLost] = "1"
 				}
 				if c.want == refuses {
-					m.refuses(c.step(m), refuses)
+					m.refuses(s, refuses)
 				} else {
-					m.do(c.step(m))
+					m.do(s)
 				}
 			})
 		})

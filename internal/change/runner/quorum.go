@@ -42,6 +42,24 @@ func (r *run) requireLostQuorum() error {
 		return first(r.requireNoLeaders, r.requireNoOwnLeader)
 	case r.Do == step.Found, q.Survivor != 0 && ownerOfData(r.dir) == q.Survivor:
 		return r.requireNoLeaders()
+	case r.Do == step.Swap, r.Do == step.Empty, r.Do == step.Rejoin && len(r.Machines.Others) > 0:
+		return r.requireNoOldLeader()
+	}
+	return nil
+}
+
+// requireNoOldLeader guards the data of a stopped member. By now, the new cluster may have a quorum, but only the
+// survivor, which is among the step's other machines, keeps its ID there.
+func (r *run) requireNoOldLeader() error {
+	survivor := step.IDs(r.Machines.Others...)
+	mustHaveLeft := func(m step.Witness) bool { return !m.IsLearner && !slices.Contains(survivor, m.ID) }
+
+	said := r.askAll(r.urlsOf(mustHaveLeft))
+	for _, m := range lists.Filter(r.Quorum.Members, mustHaveLeft) {
+		if s, _ := said.of(m.ID); s.HasLeader && !s.IsLearner {
+			return r.confirmLostQuorum("The old cluster has a quorum again: its member " + m.ID.String() +
+				" has a leader. It needs no recovery: start this member, or replace it.")
+		}
 	}
 	return nil
 }
