@@ -74,7 +74,7 @@ func (s *stepCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
 }
 
 func (s *stepCommand) options(stdout, stderr io.Writer) (o runner.Options, err error) {
-	o = runner.Options{DryRun: s.dryRun, Yes: s.yes, IsUnattended: !s.target.canPrompt(), Values: map[string]string{}, Stdout: stdout, Stderr: stderr}
+	o = runner.Options{DryRun: s.dryRun, Yes: s.yes, Values: map[string]string{}, Stdout: stdout, Stderr: stderr}
 	for _, argument := range s.values {
 		name, value, _ := strings.Cut(argument, "=")
 		if !runner.TakesValue(name) || value == "" {
@@ -88,6 +88,9 @@ func (s *stepCommand) options(stdout, stderr io.Writer) (o runner.Options, err e
 	}
 	o.RunCtl = func(ctx context.Context, words []string) error { return s.runCtl(ctx, words, stdout, stderr) }
 	o.OpenCluster = s.openCluster
+	if s.target.canPrompt() {
+		o.Confirm = func(ctx context.Context) bool { return s.target.confirm(ctx, stderr) }
+	}
 	return o, err
 }
 

@@ -2,6 +2,7 @@ package runner
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"maps"
 	"os"
@@ -363,9 +364,12 @@ func TestDiscardLeavesDataThatTheReportHasNotSeen(t *testing.T) {
 					return
 				}
 
-				m.options.IsUnattended = true
 				m.refuses(s, "add --yes")
-				m.options.IsUnattended = false
+				m.options.Confirm = func(context.Context) bool { return false }
+				if r := m.try(s); r.ok || !r.says("has changed nothing") || ownerOfData(m.etcdDir) != step.ID(c.data) {
+					m.t.Fatal(r)
+				}
+				m.options.Confirm = func(context.Context) bool { return true }
 
 				m.broken = "ctl" // The others have no quorum.
 				for _, m.options.DryRun = range []bool{true, false} {
@@ -374,7 +378,7 @@ func TestDiscardLeavesDataThatTheReportHasNotSeen(t *testing.T) {
 					}
 				}
 				m.broken = ""
-				if m.do(s); exists(m.etcdDir+"/member") || m.ran[len(m.ran)-1] != "ctl member replace m2 m2" {
+				if m.do(s); exists(m.etcdDir+"/member") || m.ran[len(m.ran)-1] != "ctl member replace m2 m2 --yes" {
 					m.t.Error(m.ran, m.state())
 				}
 			})

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 )
 
@@ -26,7 +27,12 @@ func (r *run) discard() error {
 		})
 	}
 
-	r.check(r.requireWayToConfirm)
+	// ctl would ask only when the data has been moved, so the step asks in its place, once a dry run has shown the plan.
+	isConfirmed := func(command string) bool { return strings.Contains(command, " --yes") }
+	mustAsk := !r.Yes && !r.DryRun && lists.Count(r.Commands, isConfirmed) < len(r.Commands)
+	if mustAsk {
+		r.check(r.requireTerminal)
+	}
 
 	// A dry run of the commands fails unless the other members have a quorum. It may also fail while the member runs.
 	isStopped := r.isStopped()
@@ -38,16 +44,28 @@ func (r *run) discard() error {
 			r.willRun(command + " --dry-run")
 		}
 	}
+	if mustAsk && isStopped {
+		r.check(r.askToContinue)
+	} else if mustAsk {
+		r.will("", r.askToContinue)
+	}
+	r.Yes = r.Yes || mustAsk
+
 	r.willMoveAside(usedBytes(r.dir + "/member"))
 	r.willRun(r.Commands...)
 	return nil
 }
 
-// requireWayToConfirm fails if ctl would stop for lack of a confirmation, when the data has been moved already.
-func (r *run) requireWayToConfirm() error {
-	willAsk := slices.ContainsFunc(r.Commands, func(command string) bool { return !strings.Contains(command, " --yes") })
-	if willAsk && r.IsUnattended && !r.Yes && !r.DryRun {
+func (r *run) requireTerminal() error {
+	if r.Confirm == nil {
 		return errors.New("the step changes the member list, and cannot ask for a confirmation without a terminal: add --yes")
+	}
+	return nil
+}
+
+func (r *run) askToContinue() error {
+	if !r.Confirm(r.ctx) {
+		return errors.New("the change was not confirmed, so the data stays in place")
 	}
 	return nil
 }

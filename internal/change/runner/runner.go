@@ -31,8 +31,8 @@ import (
 // Options holds what the operator adds to a step, and the way to ctl.
 type Options struct {
 	DryRun, Yes bool
-	// IsUnattended is true without a terminal, so that ctl cannot ask for a confirmation.
-	IsUnattended bool
+	// Confirm asks the operator whether to continue. It is nil without a terminal.
+	Confirm func(context.Context) bool
 	// Values are the arguments of the form NAME=VALUE: confirmations, and what the plan cannot know.
 	Values map[string]string
 	// ScriptFile is the absolute path of the script that holds the step, or "" if the step was pasted.
