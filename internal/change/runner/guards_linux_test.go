@@ -264,6 +264,9 @@ func TestStepsCheckBeforeTheyStopEtcd(t *testing.T) {
 			m.define("etcd", m.etcdDir, 1).Site.WALDir = m.path("wal")
 			must(m.t, os.Rename(m.etcdDir+"/member/wal", m.path("wal")))
 		}, step: func(m *machine) step.Step { s := m.site.Step(step.Discard); s.Member.IDs = oldIDs; return s }},
+		"its disk is not mounted": {step: prepareM1, refusal: "/data is in /etc/fstab, but is not mounted", spoil: func(m *machine) {
+			m.define("etcd", m.etcdDir, 1).Data.NotMounted = "/data"
+		}},
 		"the flag in the unit": {step: (*machine).force, refusal: "remove --force-new-cluster", spoil: func(m *machine) {
 			m.define("etcd", m.etcdDir, 1).Settings = host.NewSettings([]host.Word{{Text: "--force-new-cluster=false"}}, nil)
 		}},

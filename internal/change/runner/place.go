@@ -244,7 +244,7 @@ func (r *run) requireDataDir() error {
 	if r.dir == r.record.Site.DataDir { // An earlier step has accepted it.
 		return nil
 	}
-	if err := r.requireEtcdUses(r.dir); err != nil {
+	if err := first(func() error { return r.requireEtcdUses(r.dir) }, r.requireMounted); err != nil {
 		return err
 	}
 
@@ -254,6 +254,17 @@ func (r *run) requireDataDir() error {
 	doubt := fmt.Sprintf("%s has unknown data, which may be another cluster's: neither its member ID nor its peer URL is that of this step. "+
 		"Run this step only on %s.", r.dir, r.Machines.Where)
 	return r.confirmMachine(doubt)
+}
+
+// requireMounted refuses a directory that a mount would hide, and with it all that etcd writes until then.
+func (r *run) requireMounted() error {
+	if r.etcd == nil || r.etcd.Data.NotMounted == "" || !local.SameDirectory(r.etcd.Site.DataDir, r.dir) {
+		return nil
+	}
+
+	doubt := r.etcd.Data.NotMounted + " is in /etc/fstab, but is not mounted, so the old data may return at the next boot. " +
+		"Mount it, or remove its line."
+	return r.requireConfirmation(dataDirIsRight, r.codeFor(r.dir), doubt, "it will stay unmounted")
 }
 
 // isOwnCluster reports whether anything ties the data to the step. Its ID may be from another restore.

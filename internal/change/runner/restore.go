@@ -142,9 +142,6 @@ func (r *run) sayDataDir() {
 		r.say("The data directory is taken to be %s, because no settings of etcd were found that name one.", r.dir)
 	}
 
-	if r.etcd != nil && r.etcd.Data.NotMounted != "" {
-		r.say("Warning: %s is in /etc/fstab, but is not mounted.", r.etcd.Data.NotMounted)
-	}
 }
 
 // requireOneMember fails if the machine got the steps of two members. It is then unclear which of them the machine
