@@ -20,32 +20,29 @@ func (r *run) ctlFlags(command string) ([]string, error) {
 	return flags, err
 }
 
-// memberList returns the members of the cluster, or none if it does not answer.
-func (r *run) memberList() ([]cluster.ListedMember, error) {
+// readMemberList reads the members of the cluster. There are none if it does not answer.
+func (r *run) readMemberList() error {
 	flags, err := r.ctlFlags(r.Ctl)
-	if err != nil {
-		return nil, err
-	}
-
-	c, facts, err := r.OpenCluster(r.ctx, flags)
-	if err != nil {
-		return nil, err
-	}
-	c.Close()
-	return facts.List, nil
-}
-
-// join adds a member again. An entry with an old ID belongs to the old cluster.
-func (r *run) join() error {
-	list, err := r.memberList()
 	if err != nil {
 		return err
 	}
 
+	c, facts, err := r.OpenCluster(r.ctx, flags)
+	if err != nil {
+		return err
+	}
+	c.Close()
+
+	r.list = facts.List
+	return nil
+}
+
+// join adds a member again. An entry with an old ID belongs to the old cluster.
+func (r *run) join() error {
 	hasJoined := func(m cluster.ListedMember) bool {
 		return m.Name == r.Member.Name && m.Started() && !m.IsLearner && !slices.Contains(r.Member.IDs, step.ID(m.ID))
 	}
-	if slices.ContainsFunc(list, hasJoined) {
+	if slices.ContainsFunc(r.list, hasJoined) {
 		return alreadyDone(r.Member.Name + " is a voting member of the new cluster.")
 	}
 
@@ -55,13 +52,8 @@ func (r *run) join() error {
 
 // removeLearner removes a learner that --force-new-cluster has kept, as it does in etcd 3.4 and early 3.5.
 func (r *run) removeLearner() error {
-	list, err := r.memberList()
-	if err != nil {
-		return err
-	}
-
-	isListed := slices.ContainsFunc(list, func(m cluster.ListedMember) bool { return slices.Contains(r.Member.IDs, step.ID(m.ID)) })
-	if len(list) > 0 && !isListed { // Without a list, ctl says what is wrong.
+	isListed := slices.ContainsFunc(r.list, func(m cluster.ListedMember) bool { return slices.Contains(r.Member.IDs, step.ID(m.ID)) })
+	if len(r.list) > 0 && !isListed { // Without a list, ctl says what is wrong.
 		return outcome("The step has succeeded: the member list does not have " + r.Member.Name + ".")
 	}
 

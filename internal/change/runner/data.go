@@ -1,10 +1,8 @@
 package runner
 
 import (
-	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io"
 	"math"
 	"os"
 	"path/filepath"
@@ -13,6 +11,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/datadir"
 )
 
 // This file has the checks and changes of data that several actions share.
@@ -48,11 +47,7 @@ func (r *run) willKeepCopy(dir, suffix string, bytes int64) {
 
 // requireNoExternalWAL fails if the member has a log outside its data directory, which etcd would replay onto other data.
 func (r *run) requireNoExternalWAL() error {
-	if r.site.WALDir == "" {
-		return nil
-	}
-
-	entries, _ := os.ReadDir(r.site.WALDir) // The operator may have moved it already.
+	entries, _ := os.ReadDir(r.site.WALDir) // There may be none, or the operator may have moved it already.
 	for _, entry := range entries {
 		if strings.HasSuffix(entry.Name(), ".wal") {
 			return fmt.Errorf("first stop etcd, move its --wal-dir, %s, to member/wal in its data directory, and remove %s",
@@ -60,19 +55,6 @@ func (r *run) requireNoExternalWAL() error {
 		}
 	}
 	return nil
-}
-
-// checksum returns the SHA-256 of a file's first bytes, as sha256sum prints it.
-func checksum(file string, bytes int64) (string, error) {
-	f, err := os.Open(file)
-	if err != nil {
-		return "", err
-	}
-	defer func() { _ = f.Close() }()
-
-	sum := sha256.New()
-	_, err = io.Copy(sum, io.LimitReader(f, bytes))
-	return fmt.Sprintf("%x", sum.Sum(nil)), err
 }
 
 // requireBackup fails unless the machine has the plan's backup. Members that are restored from different files form
@@ -88,7 +70,7 @@ func (r *run) requireFile(file, want, next string) error {
 		file = whole
 	}
 
-	found, err := checksum(file, math.MaxInt64)
+	found, err := datadir.Checksum(file, math.MaxInt64)
 	switch {
 	case err != nil:
 		return fmt.Errorf("cannot read %s: %w. Copy it from the machine that printed the plan", file, textfile.Reason(err))

@@ -46,8 +46,8 @@ func (r *run) checkEtcdutl() error {
 // mount point's lost+found, or the backup itself.
 func (r *run) stage() string { return r.dir + snapshot.StageDir }
 
-// willRestore queues the restore of a file, which has the given size, into the stage.
-func (r *run) willRestore(file string, size int64, name string, peerURLs []string) {
+// willRestore queues the restore of a file, which has the given size, into the stage, for the step's own member.
+func (r *run) willRestore(file string, size int64) {
 	r.check(r.requireEtcdutl)
 	r.room.take(r.dir, size+restoreOverhead-usedBytes(r.stage()))
 
@@ -55,7 +55,7 @@ func (r *run) willRestore(file string, size int64, name string, peerURLs []strin
 		err := first(
 			r.createDataDir,
 			func() error { return os.RemoveAll(r.stage()) },
-			func() error { return r.restore(file, name, peerURLs) },
+			func() error { return r.restore(file) },
 			func() error { return giveToOwnerOf(r.dir, r.stage()) },
 			func() error { return r.mark(r.stage()) })
 		if err != nil {
@@ -65,9 +65,10 @@ func (r *run) willRestore(file string, size int64, name string, peerURLs []strin
 	})
 }
 
-func (r *run) restore(file, name string, peerURLs []string) error {
+func (r *run) restore(file string) error {
+	own := r.Machines.Own[0]
 	words := []string{
-		"etcdutl", "snapshot", "restore", file, "--name", name, "--initial-advertise-peer-urls", strings.Join(peerURLs, ","),
+		"etcdutl", "snapshot", "restore", file, "--name", own.Name, "--initial-advertise-peer-urls", strings.Join(own.PeerURLs, ","),
 		"--initial-cluster", r.Restore.InitialCluster, "--initial-cluster-token", r.Restore.Token, "--data-dir", r.stage(),
 	}
 	if r.Backup.Copied {
@@ -87,7 +88,7 @@ func (r *run) restore(file, name string, peerURLs []string) error {
 	}
 
 	// If we are killed, etcdutl goes on. It keeps the lock until then, so that a repeat does not share the stage with it.
-	return r.executeIn(r.ctx, words, r.lock)
+	return r.executeHolding(words, r.lock)
 }
 
 // willPutInPlace queues the move of the restored data from the stage. The old data must have left by then.

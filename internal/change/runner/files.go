@@ -90,30 +90,21 @@ func create(file string, content io.Reader, mode fs.FileMode) error {
 		return err
 	}
 
-	const blockSize = 256 << 10
-	block, zeros := make([]byte, blockSize), make([]byte, blockSize)
-	var size int64
-	for n := blockSize; n == blockSize && err == nil; size += int64(n) {
-		n, err = fill(block, content)
-		if err == nil && !bytes.Equal(block[:n], zeros[:n]) {
-			_, err = f.WriteAt(block[:n], size)
-		}
-	}
+	size, err := io.Copy(sparseFile{f}, content)
 	return errors.Join(err, f.Truncate(size), f.Chmod(mode), f.Sync(), f.Close())
 }
 
-// fill is like [io.ReadFull], but tells the end of the content from a reader that reports it as unexpected.
-func fill(block []byte, content io.Reader) (n int, err error) {
-	for n < len(block) && err == nil {
-		var read int
-		read, err = content.Read(block[n:])
-		n += read
+// sparseFile skips the writes that have only zeros.
+type sparseFile struct{ file *os.File }
+
+// Write implements [io.Writer].
+func (s sparseFile) Write(block []byte) (int, error) {
+	if bytes.Count(block, []byte{0}) < len(block) {
+		return s.file.Write(block)
 	}
 
-	if errors.Is(err, io.EOF) {
-		return n, nil
-	}
-	return n, err
+	_, err := s.file.Seek(int64(len(block)), io.SeekCurrent)
+	return len(block), err
 }
 
 // editFile changes a file, or the one that it links to. The file keeps its owner and its mode.

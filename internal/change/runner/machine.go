@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
@@ -36,15 +37,8 @@ func (r *run) weigh(name string, members ...step.Member) claimant {
 		return c
 	}
 
-	var addresses []netip.Addr
 	c.hosts = peerHosts(members)
-	for _, name := range c.hosts {
-		if address, err := netip.ParseAddr(name); err == nil {
-			addresses = append(addresses, address.Unmap().WithZone(""))
-		} else {
-			addresses = append(addresses, r.lookUp(name)...)
-		}
-	}
+	addresses := slices.Concat(lists.Map(c.hosts, r.lookUp)...)
 
 	isHere := slices.ContainsFunc(addresses, func(a netip.Addr) bool { return !a.IsLoopback() && slices.Contains(r.host.Addresses, a) })
 	c.isAddressWeak = !isHere && slices.ContainsFunc(addresses, netip.Addr.IsLoopback)

@@ -317,6 +317,9 @@ func (m *machine) newRun(s step.Step, out *strings.Builder) *run {
 			return []local.OpenData{{Dir: m.etcdDir, FromHere: m.etcdDir, IsDatabase: true}}
 		},
 		lookUp: func(name string) []netip.Addr {
+			if address, err := netip.ParseAddr(name); err == nil {
+				return []netip.Addr{address}
+			}
 			return map[string][]netip.Addr{"own-name": {netip.MustParseAddr("127.0.1.1")}}[name]
 		},
 		ask: func(_ context.Context, _ config.TLS, url string) cluster.Opt[look.Standing] {

@@ -15,7 +15,7 @@ import (
 
 // discard moves a member's data aside. Its commands, if it has any, then add the member to the cluster again.
 func (r *run) discard() error {
-	if err := first(r.claim, r.requireNoExternalWAL, r.requireDiscardable); err != nil {
+	if err := first(r.requireNoExternalWAL, r.requireDiscardable); err != nil {
 		return err
 	}
 	if r.WasStopped { // A running etcd would mean the wrong host, or a member that has been replaced since.
@@ -95,9 +95,6 @@ func (r *run) claimNamed() error {
 
 // defragment shrinks the database of a learner, which rejects that request while it runs.
 func (r *run) defragment() error {
-	if err := r.claimNamed(); err != nil {
-		return err
-	}
 	if !exists(r.dir + "/member/snap/db") {
 		return fmt.Errorf("the data directory %s has no database", r.dir)
 	}
@@ -112,7 +109,7 @@ func (r *run) defragment() error {
 
 	// etcdutl writes a new file, which etcd could not open if root still owned it. If etcdutl fails, it removes that file.
 	r.will("defragment "+r.dir+" with etcdutl", func() error {
-		err := r.executeIn(r.ctx, []string{"etcdutl", "defrag", "--data-dir=" + r.dir}, r.lock)
+		err := r.executeHolding([]string{"etcdutl", "defrag", "--data-dir=" + r.dir}, r.lock)
 		return errors.Join(err, giveToOwnerOf(r.dir, r.dir+"/member/snap/"))
 	})
 	r.willStart(true)
@@ -121,10 +118,6 @@ func (r *run) defragment() error {
 
 // renew restarts etcd without a certificate of its own, which it then issues again.
 func (r *run) renew() error {
-	if err := r.claimNamed(); err != nil {
-		return err
-	}
-
 	certificate := r.dir + "/" + r.File
 	switch {
 	case exists(certificate):
@@ -142,18 +135,12 @@ func (r *run) renew() error {
 }
 
 func (r *run) stopMember() error {
-	if err := r.claim(); err != nil {
-		return err
-	}
 	r.willStop()
 	return nil
 }
 
 // startMember takes no lock, because the step that has added the member is still waiting for it.
 func (r *run) startMember() error {
-	if err := r.locate(); err != nil {
-		return err
-	}
 	r.willStart(false)
 	return nil
 }

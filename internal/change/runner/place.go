@@ -112,7 +112,7 @@ func (r *run) hasOwnURL(urls []string) bool {
 
 // stayingIDs returns the IDs by which an etcd may be taken for the step's own.
 func (r *run) stayingIDs() []step.ID {
-	return step.IDs(slices.DeleteFunc(slices.Clone(r.Machines.Own), func(m step.Member) bool { return m.Moves })...)
+	return step.IDs(lists.Filter(r.Machines.Own, func(m step.Member) bool { return !m.Moves })...)
 }
 
 // ownerOfData returns the member whose data a directory holds, or 0. Data that cannot be read is no evidence.

@@ -126,9 +126,6 @@ func (r *run) claimServer() error {
 }
 
 func (r *run) stopServer() error {
-	if err := r.claimServer(); err != nil {
-		return err
-	}
 	if r.isMarked(r.dir) || r.isEmptied(step.Rejoin) {
 		return alreadyDone("the plan has gone further on this machine.")
 	}
@@ -145,9 +142,6 @@ func (r *run) stopServer() error {
 }
 
 func (r *run) reset() error {
-	if err := r.claimServer(); err != nil {
-		return err
-	}
 	if r.isMarked(r.dir) {
 		return r.finishStart("the cluster was reset on this server.", true)
 	}
@@ -183,9 +177,6 @@ func (r *run) resetCommand() string {
 }
 
 func (r *run) rejoin() error {
-	if err := r.claimServer(); err != nil {
-		return err
-	}
 	if r.isEmptied(step.Rejoin) {
 		return r.finishStart("the old data has been moved aside.", true)
 	}
@@ -203,10 +194,6 @@ func (r *run) willMoveServerDB() { r.willSetAside(r.serverDB(), r.serverDB()+".o
 
 // replaceServer lets a server join again, whose node the operator has deleted.
 func (r *run) replaceServer() error {
-	if err := r.claimServer(); err != nil {
-		return err
-	}
-
 	r.check(r.requireNoWorkingMember)
 	r.willFreeData()
 	r.willMoveServerDB()

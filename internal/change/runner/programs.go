@@ -12,6 +12,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/shellwords"
 )
 
@@ -154,19 +155,13 @@ func (r *run) requireProgram(name string) error {
 	return nil
 }
 
-func (r *run) execute(words ...string) error { return r.executeIn(r.ctx, words) }
+func (r *run) execute(words ...string) error { return r.executeHolding(words) }
 
-func (r *run) executeIn(ctx context.Context, words []string, holding ...*os.File) error {
-	if err := r.programs.run(ctx, words, holding...); err != nil {
+func (r *run) executeHolding(words []string, holding ...*os.File) error {
+	if err := r.programs.run(r.ctx, words, holding...); err != nil {
 		return fmt.Errorf("%s: %w", joined(words), err)
 	}
 	return nil
 }
 
-func joined(words []string) string {
-	quoted := slices.Clone(words)
-	for i, word := range words {
-		quoted[i] = display.ShellQuote(word)
-	}
-	return strings.Join(quoted, " ")
-}
+func joined(words []string) string { return strings.Join(lists.Map(words, display.ShellQuote), " ") }

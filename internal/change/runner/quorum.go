@@ -3,6 +3,7 @@ package runner
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -95,12 +96,7 @@ func (r *run) askAll(urls []string) answers {
 
 // of returns the answer of a member. That of any other at its address leaves it unknown.
 func (a answers) of(id step.ID) (_ look.Standing, isKnown bool) {
-	for _, s := range a {
-		if step.ID(s.ID) == id {
-			return s, true
-		}
-	}
-	return look.Standing{}, false
+	return lists.Find(slices.Collect(maps.Values(a)), func(s look.Standing) bool { return step.ID(s.ID) == id })
 }
 
 // urlsOf returns the URLs that may lead to the members that fit.

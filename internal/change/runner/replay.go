@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/datadir"
 )
 
 // repair makes a member's damaged data fit for a replay of its log, and starts the member.
@@ -73,7 +74,7 @@ func (r *run) isExamined(memberDir string) bool {
 }
 
 func (r *run) isLogUnchanged(memberDir string) bool {
-	found, err := checksum(r.lastLog(memberDir), r.Replay.Hashed())
+	found, err := datadir.Checksum(r.lastLog(memberDir), r.Replay.Hashed())
 	return err == nil && found == r.Replay.SHA256
 }
 

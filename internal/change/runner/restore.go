@@ -28,12 +28,8 @@ const memberReserve = 3 * 64_000_000
 
 // copyBackup writes a plain file that etcdutl can read, and that no later step moves.
 func (r *run) copyBackup() error {
-	if err := r.locate(); err != nil {
-		return err
-	}
-
 	file := r.Backup.File
-	switch found, err := checksum(file, math.MaxInt64); {
+	switch found, err := datadir.Checksum(file, math.MaxInt64); {
 	case err != nil:
 	case found == r.Backup.SHA256:
 		return alreadyDone(file + " has the checksum of the backup.")
@@ -74,7 +70,7 @@ func (r *run) writeBackup() error {
 
 	// The file holds all secrets of the cluster. It goes to the owner of its source, who must copy it to the members.
 	return writeFrom(r.Backup.File, database, 0o600, func(draft string) error {
-		found, err := checksum(draft, math.MaxInt64)
+		found, err := datadir.Checksum(draft, math.MaxInt64)
 		if err == nil && r.Backup.SHA256 != "" && found != r.Backup.SHA256 {
 			err = r.wrongFile(r.Backup.Source, "Then print a new plan.")
 		}
@@ -88,10 +84,6 @@ func (r *run) writeBackup() error {
 // prepare restores the backup next to the old data, which stays usable if that fails. Without room for both, it only
 // checks, and leaves the restore to [run.swap].
 func (r *run) prepare() error {
-	if err := r.claim(); err != nil {
-		return err
-	}
-
 	own := r.Machines.Own[0]
 	isOwnMachine := r.record.Member == own.Name
 	if isOwnMachine && r.isMarked(r.dir) {
@@ -118,8 +110,9 @@ func (r *run) prepare() error {
 	r.willRecord(prepared)
 
 	size := r.backupSize()
-	if free := freeBytes(r.dir) + usedBytes(r.stage()); free >= size+restoreOverhead+memberReserve {
-		r.willRestore(r.Backup.File, size, own.Name, own.PeerURLs)
+	space, _ := disk.Of(local.NearestExistingPath(r.dir)) // Unknown room postpones the restore, which is safe.
+	if space.Free+usedBytes(r.stage()) >= size+restoreOverhead+memberReserve {
+		r.willRestore(r.Backup.File, size)
 		return nil
 	}
 
@@ -141,7 +134,6 @@ func (r *run) sayDataDir() {
 	default:
 		r.say("The data directory is taken to be %s, because no settings of etcd were found that name one.", r.dir)
 	}
-
 }
 
 // requireOneMember fails if the machine got the steps of two members. It is then unclear which of them the machine
@@ -179,32 +171,25 @@ func (r *run) requireReadable() error {
 	return nil
 }
 
-func freeBytes(path string) int64 {
-	space, _ := disk.Of(local.NearestExistingPath(path)) // Unknown room postpones the restore, which is safe.
-	return space.Free
-}
-
-// claimPrepared is like claim, for a step that all members share. The record says which of them this machine is.
-func (r *run) claimPrepared() (own step.Member, _ error) {
+// claimPrepared is like claim, for a step that all members share. It narrows them to the one that the record names.
+func (r *run) claimPrepared() error {
 	if err := r.readRecord(); err != nil {
-		return own, err
+		return err
 	}
 
 	own, isPrepared := lists.Find(r.Machines.Own, func(m step.Member) bool { return m.Name == r.record.Member })
 	if !isPrepared {
 		r.mentionOtherPlan()
-		return own, errors.New("no restored data is waiting on this machine. Run its own step first")
+		return errors.New("no restored data is waiting on this machine. Run its own step first")
 	}
+
 	r.Machines.Own = []step.Member{own}
-	return own, r.claim()
+	return r.claim()
 }
 
 // swap stops etcd, moves its old data aside, and puts the restored data in place.
 func (r *run) swap() error {
-	own, err := r.claimPrepared()
 	switch {
-	case err != nil:
-		return err
 	case r.isMarked(r.dir) && r.record.Stage >= changed:
 		return alreadyDone("the restored data is in place.")
 	case r.isMarked(r.dir):
@@ -224,7 +209,7 @@ func (r *run) swap() error {
 	r.willFreeData()
 	r.willMoveAside(usedBytes(r.dir + "/member"))
 	if !isStaged {
-		r.willRestore(r.Backup.File, r.backupSize(), own.Name, own.PeerURLs)
+		r.willRestore(r.Backup.File, r.backupSize())
 	}
 	r.willPutInPlace()
 	r.willRecord(changed)
@@ -233,9 +218,6 @@ func (r *run) swap() error {
 
 // retire stops an old member that is not restored. With others like it, it could keep accepting writes.
 func (r *run) retire() error {
-	if err := r.claim(); err != nil {
-		return err
-	}
 	if r.record.Stage >= changed {
 		return outcome("The step has succeeded: it has nothing to do on this machine.")
 	}
@@ -285,7 +267,7 @@ func (r *run) startRestored() error {
 	if r.record.Stage < changed {
 		return errors.New("the steps before this one were not done on this machine")
 	}
-	if _, err := r.claimPrepared(); err != nil {
+	if err := r.claimPrepared(); err != nil {
 		return err
 	}
 

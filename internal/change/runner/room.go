@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/disk"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/local"
 )
 
@@ -25,12 +26,7 @@ func (r *room) take(path string, bytes int64) {
 		return
 	}
 
-	var d *demand
-	for _, known := range r.disks {
-		if known.device == deviceOf(info) {
-			d = known
-		}
-	}
+	d := lists.First(r.disks, func(known *demand) bool { return known.device == deviceOf(info) })
 	if d == nil {
 		d = &demand{device: deviceOf(info), path: path}
 		r.disks = append(r.disks, d)

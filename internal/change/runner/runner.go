@@ -14,6 +14,7 @@ import (
 	"io"
 	"net/netip"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
@@ -78,7 +79,8 @@ type run struct {
 
 	ctx    context.Context
 	record record
-	lock   *os.File // keeps other steps from the data; nil until claim
+	lock   *os.File               // keeps other steps from the data; nil until claim
+	list   []cluster.ListedMember // set by readMemberList
 
 	checks  []func() error
 	changes []change
@@ -95,23 +97,43 @@ type change struct {
 	do   func() error
 }
 
-var actions = map[step.Action]func(*run) error{
-	step.CopyBackup: (*run).copyBackup, step.Prepare: (*run).prepare, step.Swap: (*run).swap, step.Retire: (*run).retire,
-	step.StartRestored: (*run).startRestored,
+// action is what a kind of step does. begin, unless it is nil, finds the data directory and takes any lock.
+type action struct{ begin, queue func(*run) error }
 
-	step.CheckEtcdutl: (*run).checkEtcdutl, step.Empty: (*run).empty, step.Found: (*run).found,
-	step.RemoveLearner: (*run).removeLearner, step.Join: (*run).join,
+var actions = map[step.Action]action{
+	step.CopyBackup:    {begin: (*run).locate, queue: (*run).copyBackup},
+	step.Prepare:       {begin: (*run).claim, queue: (*run).prepare},
+	step.Swap:          {begin: (*run).claimPrepared, queue: (*run).swap},
+	step.Retire:        {begin: (*run).claim, queue: (*run).retire},
+	step.StartRestored: {queue: (*run).startRestored},
 
-	step.StopServer: (*run).stopServer, step.Reset: (*run).reset, step.Rejoin: (*run).rejoin,
-	step.ReplaceServer: (*run).replaceServer, step.Run: (*run).runCommands,
+	step.CheckEtcdutl:  {queue: (*run).checkEtcdutl},
+	step.Empty:         {begin: (*run).claim, queue: (*run).empty},
+	step.Found:         {begin: (*run).claim, queue: (*run).found},
+	step.RemoveLearner: {begin: (*run).readMemberList, queue: (*run).removeLearner},
+	step.Join:          {begin: (*run).readMemberList, queue: (*run).join},
 
-	step.Repair: (*run).repair, step.Discard: (*run).discard, step.Defragment: (*run).defragment, step.Renew: (*run).renew,
-	step.Stop: (*run).stopMember, step.Start: (*run).startMember, step.Verify: (*run).verify, step.Note: (*run).note,
+	step.StopServer:    {begin: (*run).claimServer, queue: (*run).stopServer},
+	step.Reset:         {begin: (*run).claimServer, queue: (*run).reset},
+	step.Rejoin:        {begin: (*run).claimServer, queue: (*run).rejoin},
+	step.ReplaceServer: {begin: (*run).claimServer, queue: (*run).replaceServer},
+	step.Run:           {queue: (*run).runCommands},
+
+	step.Repair:     {queue: (*run).repair},
+	step.Discard:    {begin: (*run).claim, queue: (*run).discard},
+	step.Defragment: {begin: (*run).claimNamed, queue: (*run).defragment},
+	step.Renew:      {begin: (*run).claimNamed, queue: (*run).renew},
+	step.Stop:       {begin: (*run).claim, queue: (*run).stopMember},
+	step.Start:      {begin: (*run).locate, queue: (*run).startMember},
+	step.Verify:     {queue: (*run).verify},
+	step.Note:       {queue: (*run).note},
 }
 
 func (r *run) carryOut() error {
 	defer r.release()
-	r.introduceScript()
+	if r.Script != nil {
+		r.say("%s", strings.Join(r.Script.Words, "\n"))
+	}
 
 	err := r.queue()
 	if err == nil {
@@ -133,8 +155,8 @@ func (r *run) carryOut() error {
 
 // queue lets the action examine the machine, and queue its checks and changes.
 func (r *run) queue() error {
-	action := actions[r.Do]
-	if action == nil {
+	a, isKnown := actions[r.Do]
+	if !isKnown {
 		return fmt.Errorf("this etcd-monitor does not know the action %q: use the version that printed the step", r.Do)
 	}
 
@@ -142,7 +164,12 @@ func (r *run) queue() error {
 	if err := r.requireOrder(); err != nil {
 		return err
 	}
-	return action(r)
+	if a.begin != nil {
+		if err := a.begin(r); err != nil {
+			return err
+		}
+	}
+	return a.queue(r)
 }
 
 func (r *run) perform() error {

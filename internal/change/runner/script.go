@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 )
 
@@ -47,12 +48,6 @@ func isTrusted(dir string) bool {
 	return user == 0 || user == os.Getuid() || strconv.Itoa(user) == os.Getenv("SUDO_UID")
 }
 
-func (r *run) introduceScript() {
-	if r.Script != nil {
-		r.say("%s", strings.Join(r.Script.Words, "\n"))
-	}
-}
-
 // nextScript returns the name of the script after this one, or "".
 func (r *run) nextScript() string {
 	if r.Script == nil || r.Script.Index+1 >= len(r.Script.Names) {
@@ -67,9 +62,9 @@ func (r *run) scriptsFor(machine string) string {
 		return ""
 	}
 
-	names := slices.DeleteFunc(slices.Clone(r.Script.Names), func(name string) bool {
+	names := lists.Filter(r.Script.Names, func(name string) bool {
 		_, rest, _ := strings.Cut(name, "-")
-		return rest != step.FileNameFor(machine)
+		return rest == step.FileNameFor(machine)
 	})
 	if len(names) == 0 {
 		return ""

@@ -14,9 +14,6 @@ import (
 
 // empty stops a member other than the survivor, and moves its data aside, so that it cannot start with that again.
 func (r *run) empty() error {
-	if err := r.claim(); err != nil {
-		return err
-	}
 	if r.isEmptied(step.Empty) {
 		return alreadyDone("the old data has been moved aside.")
 	}
@@ -39,10 +36,6 @@ func (r *run) isEmptied(by step.Action) bool {
 // found makes the survivor a cluster of one. It runs only once, and only on a machine with the survivor's data.
 // Anywhere else it would start a second cluster, with older data or none.
 func (r *run) found() error {
-	if err := r.claim(); err != nil {
-		return err
-	}
-
 	const result = "the recovered data is in place."
 	isForced := r.Survivor.Method == step.ForceNewCluster
 	switch isRecovered := r.isMarked(r.dir); {
@@ -113,9 +106,9 @@ func (r *run) willRecoverData() error {
 		r.willPlace(data, size)
 	}
 
-	switch own := r.Machines.Own[0]; {
+	switch {
 	case r.Survivor.Method == step.RestoreDatabase:
-		r.willRestore(member+"/snap/db", sizeOf(data+"/snap/db"), own.Name, own.PeerURLs)
+		r.willRestore(member+"/snap/db", sizeOf(data+"/snap/db"))
 		r.willMoveAside(size)
 		r.willPutInPlace()
 		return nil

@@ -210,7 +210,11 @@ func judge(want step.Expected, seen finding) (remarks []string, verdict error) {
 	warnings := slices.Clone(seen.Warnings)
 	switch seen.Data {
 	case "same":
-		remarks = append(remarks, "The members have the same data. Compared "+comparedOf(seen, want)+" members.")
+		compared := fmt.Sprint(len(seen.Compared))
+		if len(want.Members) > 0 {
+			compared += fmt.Sprintf(" of %d planned", len(want.Members))
+		}
+		remarks = append(remarks, "The members have the same data. Compared "+compared+" members.")
 		warnings = append(warnings, unmatchedMembers(want.Members, seen.Compared)...)
 	case "different":
 	default:
@@ -233,13 +237,6 @@ func judge(want step.Expected, seen finding) (remarks []string, verdict error) {
 		return remarks, outcome("The cluster serves reads, but is NOT CONFIRMED AS USABLE. See the warnings above.")
 	}
 	return remarks, outcome("The step has succeeded. The cluster is usable, and has the planned ID, " + want.ClusterID + ".")
-}
-
-func comparedOf(seen finding, want step.Expected) string {
-	if len(want.Members) == 0 {
-		return fmt.Sprint(len(seen.Compared))
-	}
-	return fmt.Sprintf("%d of %d planned", len(seen.Compared), len(want.Members))
 }
 
 // unmatchedMembers returns a warning for each difference between the planned members and those that were compared. A

@@ -65,7 +65,7 @@ func (d *Directory) PlanRepairWithBackup(backup *Database) (*Directory, *step.Re
 	if replay.Backup, err = filepath.Abs(backup.File); err != nil {
 		return nil, nil, err
 	}
-	replay.BackupSHA256, err = hashOf(backup.File, math.MaxInt64)
+	replay.BackupSHA256, err = Checksum(backup.File, math.MaxInt64)
 	return after, replay, err
 }
 
@@ -93,7 +93,7 @@ func (d *Directory) planReplay(w *wal, database *Database) (*Directory, *step.Re
 	}
 
 	var err error
-	if r.SHA256, err = hashOf(w.fileNames[w.fileIndex], r.Hashed()); err != nil {
+	if r.SHA256, err = Checksum(w.fileNames[w.fileIndex], r.Hashed()); err != nil {
 		return nil, nil, err
 	}
 	return &Directory{Path: d.Path, Log: w.Log, Database: database, Start: r.From}, r, nil
@@ -231,7 +231,8 @@ func (w *wal) applyConfChange(request []byte) {
 	}
 }
 
-func hashOf(file string, size int64) (string, error) {
+// Checksum returns the SHA-256 of a file's first bytes, as sha256sum prints it.
+func Checksum(file string, size int64) (string, error) {
 	f, err := os.Open(file)
 	if err != nil {
 		return "", err

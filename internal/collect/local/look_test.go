@@ -22,3 +22,12 @@ func TestStageTimeoutAllowsSlowReadsButNotHangs(t *testing.T) {
 		})
 	}
 }
+
+// The guards of the recovery steps rely on this.
+func TestAnAddressResolvesToItself(t *testing.T) {
+	for text, want := range map[string]string{"192.0.2.1": "192.0.2.1", "::ffff:192.0.2.1": "192.0.2.1", "2001:db8::1%eth0": "2001:db8::1"} {
+		if got := NewLookUp(t.Context())(text); len(got) != 1 || got[0].String() != want {
+			t.Errorf("%s: %v", text, got)
+		}
+	}
+}

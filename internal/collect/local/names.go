@@ -10,7 +10,8 @@ import (
 // lookUpTimeout is short, because DNS may depend on the cluster that is down.
 const lookUpTimeout = 2 * time.Second
 
-// NewLookUp returns a function that resolves each name once. It returns nothing for a name that does not resolve.
+// NewLookUp returns a function that resolves each name once. An address stands for itself. It returns nothing for a
+// name that does not resolve.
 func NewLookUp(ctx context.Context) func(string) []netip.Addr {
 	known := map[string][]netip.Addr{}
 	return func(name string) []netip.Addr {
