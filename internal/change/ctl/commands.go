@@ -9,6 +9,7 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 )
 
@@ -57,7 +58,7 @@ func commands() []command {
 			example: "etcd-monitor ctl ok-to-stop --local --wait=5m && systemctl restart etcd",
 		},
 		{name: "repair corrupt", help: repairCorruptHelp, add: withTrustFlag(plannedCommand(declareRepairCorruptArgs))},
-		{name: "repair nospace", help: repairNoSpaceHelp, add: withQuotaFlag(addRepairNoSpace)},
+		{name: "repair nospace", help: repairNoSpaceHelp, add: addRepairNoSpace},
 		{name: "repair quorum", help: repairQuorumHelp, add: addRepairQuorum, printsScript: true},
 		{name: "unlock", help: unlockHelp, add: addUnlock},
 		{
@@ -106,12 +107,7 @@ func commands() []command {
 
 // commandNamesWhere returns the sorted names of the built-in commands for which has returns true.
 func commandNamesWhere(has func(command) bool) []string {
-	var names []string
-	for _, c := range commands() {
-		if has(c) {
-			names = append(names, c.name)
-		}
-	}
+	names := lists.Map(lists.Filter(commands(), has), func(c command) string { return c.name })
 	slices.Sort(names)
 	return names
 }

@@ -20,15 +20,14 @@ const defragHelp = "Defragment the members' databases to free disk space, one me
 func addDefrag(cmd *kingpin.CmdClause, t *target) cli.Action {
 	change := addChangeFlags(cmd, t)
 	var d ops.Defragment
-	var given struct{ gain, fraction, hours, pause bool }
 	var own config.Defragment
 	cmd.Arg("member", "Member names or IDs. Default: all members.").StringsVar(&d.Members)
 	cli.SetFlag(cmd, &own.MinGain, "min-gain", "", "Skip a member if less than this much space would be freed, such as 100MiB. "+
-		"(maintenance.defragment.min_gain)", config.ParseSize).PlaceHolder("SIZE").IsSetByUser(&given.gain)
-	cli.SetFlag(cmd, &own.MinQuotaShare, "min-quota-share", "", "Skip members whose database uses less than this fraction of the quota, from 0 to 1. (maintenance.defragment.min_quota_share)", parseFraction).PlaceHolder("FRACTION").IsSetByUser(&given.fraction)
+		"(maintenance.defragment.min_gain)", config.ParseSize).PlaceHolder("SIZE")
+	cli.SetFlag(cmd, &own.MinQuotaShare, "min-quota-share", "", "Skip members whose database uses less than this fraction of the quota, from 0 to 1. (maintenance.defragment.min_quota_share)", parseFraction).PlaceHolder("FRACTION")
 	cli.SetFlag(cmd, &own.Hours, "hours", "", "Run only during these hours, such as 22:00-05:30. (maintenance.defragment.hours)",
-		config.ParseHours).PlaceHolder("HOURS").IsSetByUser(&given.hours)
-	cli.SetFlag(cmd, &own.Pause, "pause", "", "Pause between members. (maintenance.defragment.pause)", cli.Duration(0)).PlaceHolder("10s").IsSetByUser(&given.pause)
+		config.ParseHours).PlaceHolder("HOURS")
+	cli.SetFlag(cmd, &own.Pause, "pause", "", "Pause between members. (maintenance.defragment.pause)", cli.Duration(0)).PlaceHolder("10s")
 	addAllowOutageFlag(cmd, &d.Outage)
 	addIgnoreDiskSpaceFlag(cmd, &d.IgnoreDiskSpace)
 
@@ -39,16 +38,16 @@ func addDefrag(cmd *kingpin.CmdClause, t *target) cli.Action {
 		}
 
 		d.Defragment = file.Defragment()
-		if given.gain {
+		if t.Has("min-gain") {
 			d.MinGain = own.MinGain
 		}
-		if given.fraction {
+		if t.Has("min-quota-share") {
 			d.MinQuotaShare = own.MinQuotaShare
 		}
-		if given.hours {
+		if t.Has("hours") {
 			d.Hours = own.Hours
 		}
-		if given.pause {
+		if t.Has("pause") {
 			d.Pause = own.Pause
 		}
 		return change.planAndExecute(ctx, d, stdout, stderr)

@@ -147,16 +147,11 @@ func (t *target) suggestLocalForEtcdctl(ctx context.Context, args []string) {
 		return slices.ContainsFunc(names, func(name string) bool { return slices.Contains(flags, name) || os.Getenv(variableForFlag(name)) != "" })
 	}
 
-	if likelyConnects(args) && !given("endpoints", "discovery-srv", "help", "-h") {
+	// A single word is usually a group of commands, or a command without its arguments.
+	_, words := splitFlags(args)
+	if len(words) > 1 && needsEtcd(args) && !given("endpoints", "discovery-srv", "help", "-h") {
 		t.suggestLocalFlag(ctx, given("cacert", "cert", "insecure-transport", "insecure-skip-tls-verify"))
 	}
-}
-
-// likelyConnects reports whether an etcdctl command line is likely to connect to etcd. Unlike needsEtcd, it returns
-// false for a single word, which is usually a command group or a command without its arguments.
-func likelyConnects(args []string) bool {
-	_, words := splitFlags(args)
-	return len(words) > 1 && needsEtcd(args)
 }
 
 // needsEtcd reports whether the etcdctl command in args needs a connection to etcd.

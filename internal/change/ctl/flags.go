@@ -192,7 +192,9 @@ func flagValues(args []string) map[string][]string {
 	values := map[string][]string{}
 	for len(args) > 0 && args[0] != "--" {
 		name, value, length := parseLeadingFlag(args)
-		values[name] = append(values[name], value)
+		if length > 0 {
+			values[name] = append(values[name], value)
+		}
 		args = args[max(length, 1):]
 	}
 	return values
@@ -200,17 +202,12 @@ func flagValues(args []string) map[string][]string {
 
 // flagsOverridingEnv returns the names of the flags whose environment variables must be ignored for an etcdctl command
 // line: the flags in args, and the flags that they override.
-func flagsOverridingEnv(args []string) []string {
-	var names []string
-	for len(args) > 0 && args[0] != "--" {
-		name, value, length := parseLeadingFlag(args)
-		if length > 0 {
-			names = append(append(names, name), overriddenFlags[name]...)
-		}
-		if name == "user" && strings.Contains(value, ":") {
+func flagsOverridingEnv(args []string) (names []string) {
+	for name, values := range flagValues(args) {
+		names = append(append(names, name), overriddenFlags[name]...)
+		if name == "user" && strings.Contains(strings.Join(values, ""), ":") {
 			names = append(names, "password")
 		}
-		args = args[max(length, 1):]
 	}
 	return names
 }

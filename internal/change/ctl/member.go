@@ -5,6 +5,7 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 )
@@ -58,9 +59,6 @@ func addPeerURLsFlag(cmd *kingpin.CmdClause, to *[]string) {
 
 // parsePeerURLs parses and validates a comma-separated list of peer URLs.
 func parsePeerURLs(s string) ([]string, error) {
-	list := strings.Split(s, ",")
-	for i := range list {
-		list[i] = strings.TrimSpace(list[i])
-	}
+	list := lists.Map(strings.Split(s, ","), strings.TrimSpace)
 	return list, ops.CheckPeerURLs(list)
 }

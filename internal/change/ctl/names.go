@@ -8,6 +8,7 @@ import (
 
 	ctlcommand "go.etcd.io/etcd/etcdctl/v3/ctlv3/command"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
@@ -42,10 +43,7 @@ func checkCommandName(words []string) error {
 	}
 
 	group := expandCommandName("", words[0]) + " "
-	names := slices.Clone(etcdctlCommands())
-	for _, c := range commands() {
-		names = append(names, c.name)
-	}
+	names := slices.Concat(etcdctlCommands(), lists.Map(commands(), func(c command) string { return c.name }))
 	subcommands := nextWords(group, names)
 	_, more := splitFlags(words[1:])
 	if len(subcommands) == 0 || len(more) == 0 || more[0] == "help" || slices.Contains(names, expandCommandName(group, more[0])) {

@@ -28,7 +28,7 @@ func addDataDirFlag(cmd *kingpin.CmdClause, name, help string) *dataDirFlag {
 	f := &dataDirFlag{name: "--" + name}
 	cmd.Flag(name, help+" Without this flag, each step uses the one that etcd's settings name on its machine. "+
 		"The default applies where they name none, and in plain etcdutl commands.").
-		Default(defaultDataDir).IsSetByUser(&f.given).StringVar(&f.typed)
+		Default(platform.DefaultDataDir).IsSetByUser(&f.given).StringVar(&f.typed)
 	return f
 }
 

@@ -9,6 +9,8 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/space"
 )
 
 const repairCorruptHelp = "Compare the members' data and disarm the CORRUPT alarm if the data matches. " +
@@ -20,6 +22,8 @@ const repairNoSpaceHelp = "Repair a cluster that is rejecting writes because its
 	"Shows which keys are using the space, then compacts, defragments and disarms the alarm."
 
 func addRepairNoSpace(cmd *kingpin.CmdClause, t *target) cli.Action {
+	cli.SetFlag(cmd, &t.quotaBytes, "db-quota-bytes", "", "Assume this --quota-backend-bytes, such as 8GiB, for members that do not report theirs. "+
+		"Default: db_quota_bytes in the configuration.", parseQuota).PlaceHolder("SIZE")
 	change := addChangeFlags(cmd, t)
 	var r ops.RepairNoSpace
 	cmd.Flag("keep-revisions", "Number of revisions to keep when compacting. "+
@@ -33,4 +37,24 @@ func addRepairNoSpace(cmd *kingpin.CmdClause, t *target) cli.Action {
 		}
 		return change.planAndExecute(ctx, r, stdout, stderr)
 	}
+}
+
+func parseQuota(text string) (int64, error) {
+	bytes, err := config.ParseSize(text)
+	if err == nil && bytes == 0 {
+		return 0, errors.New("must be greater than 0; for etcd's default, use 2GiB")
+	}
+	return bytes, err
+}
+
+// warnIfQuotaUnused warns if --db-quota-bytes applies to no member.
+func (t *target) warnIfQuotaUnused(f *ops.Facts) {
+	if t.quotaBytes == 0 || t.stderr == nil {
+		return
+	}
+	t.Warn(t.stderr, cli.NoEffectRule{
+		When:  f.Up && space.QuotaFlag(f.Quotas) == "",
+		Flags: "db-quota-bytes",
+		Why:   "the members report their quotas",
+	})
 }

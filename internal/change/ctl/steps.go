@@ -23,8 +23,6 @@ import (
 
 // This file contains helpers for the commands that print steps to run on a cluster's machines.
 
-const defaultDataDir = platform.DefaultDataDir
-
 // parseDataDir validates and cleans the path of the members' data directory, so that appending a suffix gives
 // a sibling directory. The path refers to other machines, so a relative path stays relative unless its last
 // element is "." or "..".

@@ -127,13 +127,18 @@ func (d *scriptDir) copyBinary() error {
 	if space, isKnown := disk.Of(d.path); isKnown && space.Free-own.Size() < etcdReserve {
 		return errors.New("its disk is nearly full")
 	}
+	return writeNew(name, self, 0o755)
+}
 
-	copied, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o755)
+// writeNew writes a file that must not exist yet. It leaves no incomplete one behind.
+func writeNew(name string, content io.Reader, mode fs.FileMode) error {
+	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if err != nil {
 		return err
 	}
-	_, err = io.Copy(copied, self)
-	if err = errors.Join(err, copied.Close()); err != nil {
+
+	_, err = io.Copy(f, content)
+	if err = errors.Join(err, f.Close()); err != nil {
 		return errors.Join(err, os.Remove(name))
 	}
 	return nil
@@ -144,31 +149,17 @@ const etcdReserve = 256 << 20
 
 // create writes all files or none, because half a plan would stop a cluster without starting it again. The files are
 // readable by all, so that the operator can copy what sudo has written.
-func (d *scriptDir) create(files []step.ScriptFile) (err error) {
+func (d *scriptDir) create(files []step.ScriptFile) error {
 	if err := os.MkdirAll(d.path, 0o755); err != nil {
 		return err
 	}
 
-	var created []string
-	defer func() {
-		if err == nil {
-			return
-		}
-		for _, name := range created {
-			err = errors.Join(err, os.Remove(name))
-		}
-	}()
-
 	// The first step comes last, so that a killed process leaves no plan that can be started.
-	for _, file := range slices.Backward(files) {
-		f, err := os.OpenFile(filepath.Join(d.path, file.Name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
-		if err != nil {
-			return err
-		}
-		created = append(created, f.Name())
-
-		_, err = f.WriteString(file.Content)
-		if err := errors.Join(err, f.Close()); err != nil {
+	for i, file := range slices.Backward(files) {
+		if err := writeNew(filepath.Join(d.path, file.Name), strings.NewReader(file.Content), 0o644); err != nil {
+			for _, written := range files[i+1:] {
+				err = errors.Join(err, os.Remove(filepath.Join(d.path, written.Name)))
+			}
 			return err
 		}
 	}

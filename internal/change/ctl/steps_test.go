@@ -3,6 +3,8 @@ package ctl
 import (
 	"io"
 	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 )
 
 // Scripts read the JSON, and were written when the default data directory depended on no other argument.
@@ -10,7 +12,7 @@ func TestJSONOutputDoesNotGuessDataDirectory(t *testing.T) {
 	const backup, ofK3s = "/var/lib/rancher/k3s/server/db/snapshots/daily", "/var/lib/rancher/k3s/server/db/etcd"
 
 	for _, c := range []struct{ output, platform, want string }{
-		{"json", "", defaultDataDir},
+		{"json", "", platform.DefaultDataDir},
 		{"json", "k3s", ofK3s},
 		{"simple", "", ofK3s},
 	} {

@@ -148,23 +148,14 @@ func (t *target) configuredCluster(ctx context.Context) (config.Cluster, error) 
 	if err != nil {
 		return config.Cluster{}, err
 	}
-	c, err := t.selectCluster(file)
+	c, err := cli.SelectCluster(file.Clusters(), t.name)
 	if err != nil {
-		return c, err
+		return c, cli.UsageError(err)
 	}
 
 	t.warnUnusedSettings(file, c)
 	if operator, ok := c.ForOperations(); ok && t.login == loginOperations {
 		c = operator
-	}
-	return c, nil
-}
-
-// selectCluster returns the cluster named by --cluster, or the only configured cluster if the flag was not given.
-func (t *target) selectCluster(file *config.File) (config.Cluster, error) {
-	c, err := cli.SelectCluster(file.Clusters(), t.name)
-	if err != nil {
-		return c, cli.UsageError(err)
 	}
 	return c, nil
 }
@@ -228,10 +219,9 @@ func (t *target) suggestLocalFlag(ctx context.Context, encrypted bool) {
 	}
 
 	t.localHintChecked = true
-	if file, err := t.config(ctx); err == nil { // A command that needs the configuration reports the error itself.
-		if cli.LocalHint(ctx, file, encrypted) != "" {
-			fmt.Fprint(t.stderr, shellComment("etcd-monitor: "+defaultEndpointHint))
-		}
+	file, err := t.config(ctx) // A command that needs the configuration reports the error itself.
+	if err == nil && cli.LocalHint(ctx, file, encrypted) != "" {
+		fmt.Fprint(t.stderr, shellComment("etcd-monitor: "+defaultEndpointHint))
 	}
 }
 

@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
-	"strings"
 
 	"github.com/alecthomas/kingpin/v2"
 
@@ -25,46 +24,12 @@ const undeleteHelp = "Restore deleted keys from the cluster's history or from a 
 	"If it is unclear which deletion you mean, undelete prints a command for each candidate and rejects --yes. " +
 	"The command fails if any keys are still missing at the end. It never changes an existing key and never prints values."
 
-// A chooserFactory builds a Chooser from one group of flags and arguments. It returns nil if none of them was given.
-type chooserFactory func() (undelete.Chooser, error)
-
-// undeleteSelections lists the ways to select the keys to restore. A command line must use exactly one of them.
-var undeleteSelections = []struct {
-	usage   string
-	declare func(*kingpin.CmdClause) chooserFactory
-}{
-	{usage: "KEY", declare: selectByKey},
-	{usage: "--namespace, --resource and --name", declare: selectByObject},
-}
-
-func selectByKey(cmd *kingpin.CmdClause) chooserFactory {
-	var keys undelete.ByKey
-	given := false // whether KEY was given; an empty KEY is valid with --prefix and selects all keys
-	cmd.Arg("KEY", "Key to restore, or a key prefix if --prefix is given.").
-		Action(func(*kingpin.ParseContext) error { given = true; return nil }).StringVar(&keys.Key)
-	cmd.Flag("prefix", "Select all keys that begin with KEY.").BoolVar(&keys.Prefix)
-
-	return func() (undelete.Chooser, error) {
-		switch {
-		case !given && keys.Prefix:
-			return nil, errors.New(`--prefix needs a KEY; use "" to select all keys`)
-		case !given:
-			return nil, nil
-		case keys.Key == "" && !keys.Prefix:
-			return nil, errors.New("KEY is empty; to select all keys, add --prefix")
-		case strings.HasPrefix(keys.Key, ops.OwnPrefix):
-			return nil, fmt.Errorf("keys under %s are internal to etcd-monitor (its lock, for example) and cannot be restored", ops.OwnPrefix)
-		}
-		return keys, nil
-	}
-}
-
 type undeleteCommand struct {
 	*backupFlags
-	change     *changeFlags
-	selections []chooserFactory
-	from       string
-	request    undelete.Request
+	change    *changeFlags
+	selection *selection
+	from      string
+	request   undelete.Request
 
 	// The following fields are set by run.
 	chooser undelete.Chooser
@@ -75,15 +40,13 @@ type undeleteCommand struct {
 func addUndelete(cmd *kingpin.CmdClause, t *target) cli.Action {
 	u := &undeleteCommand{change: addChangeFlags(cmd, t)}
 	yes := cmd.GetFlag("yes")
-	yes.SetValue(repeatableBoolFlag{yes.Model().Value})
-	for _, s := range undeleteSelections {
-		u.selections = append(u.selections, s.declare(cmd))
-	}
+	yes.SetValue(&globalFlag{Value: yes.Model().Value}) // A script may append --yes to a printed command that has it.
+	u.selection = addSelection(cmd)
 
 	cli.SetFlag(cmd, &u.from, "from", "", "Take the values from this backup. "+
 		"It can come from any tool and can be compressed, in an archive file or in an object store: s3://bucket/name. "+
 		"Default: the cluster's history.",
-		parseBackupName).PlaceHolder("BACKUP")
+		parseNonEmpty).PlaceHolder("BACKUP")
 	cli.SetFlag(cmd, &u.request.Revision, "rev", "", "Restore all selected keys that existed at this revision and were deleted after it, "+
 		"with the values they had at that revision. Default: the revision before the latest deletion.", parseRevision).PlaceHolder("REVISION")
 	cli.SetFlag(cmd, &u.request.Deletion, "deletion", "", "Undo only the deletion at this revision, as listed in the plan, "+
@@ -100,15 +63,6 @@ func addUndelete(cmd *kingpin.CmdClause, t *target) cli.Action {
 	return u.run
 }
 
-// parseBackupName rejects an empty name, which may come from an unset shell variable and would make undelete
-// use the cluster's history instead of a backup.
-func parseBackupName(text string) (string, error) {
-	if text == "" {
-		return "", errors.New("the backup name is empty")
-	}
-	return text, nil
-}
-
 func parseRevision(text string) (int64, error) {
 	revision, err := strconv.ParseInt(text, 10, 64)
 	if err != nil || revision < 1 {
@@ -117,33 +71,8 @@ func parseRevision(text string) (int64, error) {
 	return revision, nil
 }
 
-// selectedChooser returns the Chooser for the command line. It returns an error unless exactly one way of selecting
-// keys was used.
-func (u *undeleteCommand) selectedChooser() (undelete.Chooser, error) {
-	var choosers []undelete.Chooser
-	var usages []string
-	for i, s := range u.selections {
-		chooser, err := s()
-		if err != nil {
-			return nil, err
-		}
-		if chooser != nil {
-			choosers = append(choosers, chooser)
-		}
-		usages = append(usages, undeleteSelections[i].usage)
-	}
-
-	switch len(choosers) {
-	case 0:
-		return nil, errors.New("select what to restore with " + strings.Join(usages, ", or with "))
-	case 1:
-		return choosers[0], nil
-	}
-	return nil, errors.New("conflicting selections: select what to restore either with " + strings.Join(usages, ", or with "))
-}
-
 func (u *undeleteCommand) run(ctx context.Context, stdout, stderr io.Writer) (err error) {
-	if u.chooser, err = u.selectedChooser(); err != nil {
+	if u.chooser, err = u.selection.chooser(); err != nil {
 		return cli.UsageError(err)
 	}
 	if u.cluster, u.facts, err = u.target.open(ctx); err != nil {

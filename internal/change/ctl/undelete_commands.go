@@ -5,8 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/alecthomas/kingpin/v2"
-
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/undelete"
@@ -43,16 +41,6 @@ func (u *undeleteCommand) commandForDeletion(deletion undelete.Span) string {
 	}
 	return u.commandLine(u.from, u.request.Revision, deletion)
 }
-
-// repeatableBoolFlag is a boolean flag that may be repeated, so that a script can append --yes to a printed
-// command that may already contain it.
-type repeatableBoolFlag struct{ kingpin.Value }
-
-// IsBoolFlag returns true so that kingpin accepts the flag without a value.
-func (repeatableBoolFlag) IsBoolFlag() bool { return true }
-
-// IsCumulative returns true so that kingpin allows the flag to be repeated.
-func (repeatableBoolFlag) IsCumulative() bool { return true }
 
 // addCommands adds to p the command line that runs the plan, and one command line for each alternative. If
 // several deletions could be meant, it refuses the plan when --yes was given or there is nothing to restore,

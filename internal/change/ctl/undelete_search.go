@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/undelete"
@@ -102,9 +103,6 @@ func (u *undeleteCommand) listBackups(ctx context.Context) ([]string, error) {
 	}
 
 	slices.SortStableFunc(state.All, func(a, b backup.Found) int { return backup.Compare(a.Record, b.Record) })
-	var names []string
-	for _, found := range slices.Backward(state.All) {
-		names = append(names, backend.Path(found.Name))
-	}
-	return names, nil
+	slices.Reverse(state.All)
+	return lists.Map(state.All, func(found backup.Found) string { return backend.Path(found.Name) }), nil
 }
