@@ -122,11 +122,9 @@ func inSameCluster(a, b *Member) bool {
 // Running is like [Host.With], but also moves the cluster's stopped members to Others.
 func (h *Host) Running(member *Member) *Host {
 	chosen := h.With(member)
-	for _, m := range slices.Clone(chosen.Members) {
-		if m.Process == nil {
-			chosen.Members, chosen.Others = slices.DeleteFunc(chosen.Members, func(other *Member) bool { return other == m }), append(chosen.Others, m)
-		}
-	}
+	isStopped := func(m *Member) bool { return m.Process == nil }
+	chosen.Others = append(chosen.Others, lists.Filter(chosen.Members, isStopped)...)
+	chosen.Members = slices.DeleteFunc(chosen.Members, isStopped)
 	return chosen
 }
 
@@ -139,11 +137,7 @@ func (h *Host) Claim(v *cluster.Verdict) {
 		return m.Process == nil && id.Corroborated && !cluster.IsTrue(id.Live.Up)
 	}
 
-	for _, m := range h.Others {
-		if missed(m) {
-			h.Members = append(h.Members, m)
-		}
-	}
+	h.Members = append(h.Members, lists.Filter(h.Others, missed)...)
 	h.Others = slices.DeleteFunc(slices.Clone(h.Others), missed)
 }
 

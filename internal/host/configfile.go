@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v4"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // Shape is the type of a value in the configuration file.
@@ -124,11 +126,7 @@ func settingFromKey(file string, key, value *yaml.Node) Setting {
 		asJSON, _ := json.Marshal(scalar(value)) // This fails only for infinity, which is not a valid integer anyway.
 		text = string(asJSON)
 	case s.Shape == List:
-		var items []string
-		for _, item := range value.Content {
-			items = append(items, item.Value)
-		}
-		text = strings.Join(items, ",")
+		text = strings.Join(lists.Map(value.Content, func(item *yaml.Node) string { return item.Value }), ",")
 	}
 
 	s.Value = Known(text)

@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -294,8 +295,8 @@ func (m *Member) Paths() (all []Path) {
 
 // Voters returns the number of voting members recorded in the member's data directory.
 func (m *Member) Voters() cluster.Opt[int] {
-	voters := slices.DeleteFunc(slices.Clone(m.Data.Stored.Or(Stored{}).Members), func(l cluster.ListedMember) bool { return l.IsLearner })
-	return cluster.Opt[int]{V: len(voters), OK: len(voters) > 0}
+	voters := lists.Count(m.Data.Stored.Or(Stored{}).Members, func(l cluster.ListedMember) bool { return !l.IsLearner })
+	return cluster.Opt[int]{V: voters, OK: voters > 0}
 }
 
 // Wants reports whether the member would listen on the given host address at its next start.
@@ -316,15 +317,11 @@ func (h *Host) Has(address netip.Addr) bool {
 
 // Holder returns the listener that occupies an address, if there is one.
 func (h *Host) Holder(address netip.AddrPort) (Listener, bool) {
-	i := slices.IndexFunc(h.Listeners, func(l Listener) bool {
+	return lists.Find(h.Listeners, func(l Listener) bool {
 		// The kernel lists a socket for both families as [::], so a listener at 0.0.0.0 leaves IPv6 addresses free.
 		otherFamily := l.Address.Addr().Is4() && address.Addr().Is6() && !address.Addr().IsUnspecified()
 		return !otherFamily && AddressesOverlap(l.Address, address)
 	})
-	if i < 0 {
-		return Listener{}, false
-	}
-	return h.Listeners[i], true
 }
 
 // AddressesOverlap reports whether two listen addresses conflict. For a wildcard address, Go listens on both IPv4 and IPv6.

@@ -137,13 +137,13 @@ func ChosenPeerURLs(s Settings) []string {
 // vacancyIn returns the entry at the member's peer URL, unless that member is responding: the settings may have been
 // copied from it.
 func (m *Member) vacancyIn(v *cluster.Verdict) cluster.ListedMember {
-	return findEntry(v.List, func(l cluster.ListedMember) bool { return m.hasPeerURLOf(l) && !isUp(v, l) })
+	return lists.First(v.List, func(l cluster.ListedMember) bool { return m.hasPeerURLOf(l) && !isUp(v, l) })
 }
 
 // namesakeIn returns the entry with the member's name. etcd lets members share a name, but not a peer URL.
 func (m *Member) namesakeIn(list []cluster.ListedMember) cluster.ListedMember {
-	exact := findEntry(list, func(l cluster.ListedMember) bool { return m.hasNameOf(l) && m.hasPeerURLOf(l) })
-	return firstEntry(exact, findEntry(list, m.hasNameOf))
+	exact := lists.First(list, func(l cluster.ListedMember) bool { return m.hasNameOf(l) && m.hasPeerURLOf(l) })
+	return firstEntry(exact, lists.First(list, m.hasNameOf))
 }
 
 func (m *Member) hasNameOf(l cluster.ListedMember) bool {
@@ -202,10 +202,6 @@ func isUp(v *cluster.Verdict, l cluster.ListedMember) bool {
 
 func isUnstarted(l cluster.ListedMember) bool { return l.ID != 0 && !l.Started() }
 
-func findEntry(list []cluster.ListedMember, matches func(cluster.ListedMember) bool) cluster.ListedMember {
-	return lists.First(list, matches)
-}
-
 func firstEntry(entries ...cluster.ListedMember) cluster.ListedMember {
-	return findEntry(entries, func(l cluster.ListedMember) bool { return l.ID != 0 })
+	return lists.First(entries, func(l cluster.ListedMember) bool { return l.ID != 0 })
 }

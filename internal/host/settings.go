@@ -182,8 +182,7 @@ func parseFirstFlag(args []Word) (s Setting, length int) {
 
 // ConfigFile returns the setting that names a configuration file. With one, etcd ignores all other flags and variables.
 func (s Settings) ConfigFile() (Setting, bool) {
-	file, ok := s.last("config-file", func(given Setting) bool { return given.Form != Key && !given.Value.Absent() })
-	return file, ok
+	return s.last("config-file", func(given Setting) bool { return given.Form != Key && !given.Value.Absent() })
 }
 
 // Lookup returns the effective setting with the given name, if one is set.

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"golang.org/x/net/http/httpproxy"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // ListenFlags are the flags that set etcd's listen addresses, in the order in which etcd opens the listeners.
@@ -102,10 +104,8 @@ func (s Settings) InitialCluster() map[string][]string {
 }
 
 // URLStrings returns the URLs as sorted strings.
-func URLStrings(urls []URL) (texts []string) {
-	for _, u := range urls {
-		texts = append(texts, u.String())
-	}
+func URLStrings(urls []URL) []string {
+	texts := lists.Map(urls, URL.String)
 	slices.Sort(texts)
 	return texts
 }

@@ -125,7 +125,7 @@ func (s Site) fillProcedure(commands []string, backup step.Backup) []string {
 	if backup.Copied {
 		skipHash = " --recover-skip-hash-check"
 	}
-	return s.replacePlaceholders(commands, "{file}", quoted(backup.File), "{skip hash}", skipHash)
+	return s.fillPlaceholders(commands, "{file}", quoted(backup.File), "{skip hash}", skipHash)
 }
 
 // Replace returns the platform's own steps for replacing a member while the others have a quorum, or nil if the generic

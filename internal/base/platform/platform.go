@@ -6,9 +6,11 @@
 package platform
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // Name identifies a platform in --platform and in JSON output. It is empty if the platform is unknown.
@@ -74,20 +76,12 @@ type Platform struct {
 func All() []Platform { return slices.Clone(table) }
 
 // Names returns the values of --platform.
-func Names() (names []string) {
-	for i := range table {
-		names = append(names, string(table[i].Name))
-	}
-	return names
+func Names() []string {
+	return lists.Map(table, func(p Platform) string { return string(p.Name) })
 }
 
 func (n Name) platform() *Platform {
-	for i := range table {
-		if table[i].Name == n {
-			return &table[i]
-		}
-	}
-	return &unknownPlatform
+	return cmp.Or(lists.FirstInPlace(table, func(p *Platform) bool { return p.Name == n }), &unknownPlatform)
 }
 
 // Infer identifies the platform from clues such as paths, URLs and names. It returns "" if no platform or

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 )
 
@@ -74,6 +75,14 @@ func (s Site) Status() []string { return s.fillPlaceholders(s.Name.platform().St
 // Log returns the commands that run etcd-monitor explain on the member's log.
 func (s Site) Log() []string { return s.fillPlaceholders(s.Name.platform().Log) }
 
+// JournalUnit returns the systemd unit whose journal holds the member's log, or "" if the log is elsewhere.
+func JournalUnit(s Site) string {
+	if !strings.HasPrefix(s.Log()[0], "journalctl ") {
+		return ""
+	}
+	return s.unit()
+}
+
 // Stop returns the commands that stop the member and keep it stopped.
 func (s Site) Stop() []string {
 	if IsStaticPod(s) { // Its manifest must be parked, and the pod awaited.
@@ -92,11 +101,7 @@ func (s Site) manifest() string { return cmp.Or(s.Manifest, s.Name.platform().Ma
 // StartAndWait is like Start, but lets systemctl wait for the unit. Use it only for a member that can become
 // ready without its peers.
 func (s Site) StartAndWait() []string {
-	commands := s.Start()
-	for i := range commands {
-		commands[i] = strings.Replace(commands[i], "systemctl start --no-block", "systemctl start", 1)
-	}
-	return commands
+	return lists.Map(s.Start(), strings.NewReplacer("systemctl start --no-block", "systemctl start").Replace)
 }
 
 // Resume returns the commands that restart a member that exited on its own.
@@ -144,24 +149,18 @@ func (s Site) Do(text string, commands func(Site) []string) display.Step {
 	return display.Do(text, commands(s)...)
 }
 
-func (s Site) fillPlaceholders(commands []string) []string {
-	manifest := s.manifest()
-	return s.replacePlaceholders(commands,
-		"{manifest}", quoted(manifest), "{parked}", quoted(Parked+"/"+path.Base(manifest)), "{manifests}", quoted(path.Dir(manifest)))
-}
-
-// replacePlaceholders fills in all placeholders in one pass, so that braces within a path are not expanded again.
-func (s Site) replacePlaceholders(commands []string, more ...string) (filled []string) {
+// fillPlaceholders fills in all placeholders in one pass, so that braces within a path are not expanded again. more has
+// further pairs of a placeholder and its value.
+func (s Site) fillPlaceholders(commands []string, more ...string) []string {
 	rootFlag := ""
 	if root := s.rancherRoot(); root+rancherEtcdSubdir != s.Name.platform().DataDir {
 		rootFlag = " --data-dir=" + quoted(root)
 	}
 
-	names := strings.NewReplacer(append(more, "{unit}", quoted(s.unit()), "{root}", rootFlag)...)
-	for _, command := range commands {
-		filled = append(filled, names.Replace(command))
-	}
-	return filled
+	manifest := s.manifest()
+	names := strings.NewReplacer(append(more, "{unit}", quoted(s.unit()), "{root}", rootFlag,
+		"{parked}", quoted(Parked+"/"+path.Base(manifest)), "{manifests}", quoted(path.Dir(manifest)))...)
+	return lists.Map(commands, names.Replace)
 }
 
 // rancherRoot returns the k3s or RKE2 data directory, which contains etcd's data directory. If etcd's path

@@ -1,10 +1,10 @@
 package platform
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 )
 
@@ -46,8 +46,5 @@ func (s Site) ForceByHand() string {
 }
 
 func instructionIn(commands []string) string {
-	if i := slices.IndexFunc(commands, display.IsInstruction); i >= 0 {
-		return strings.TrimPrefix(commands[i], "# ")
-	}
-	return ""
+	return strings.TrimPrefix(lists.First(commands, display.IsInstruction), "# ")
 }

@@ -1,6 +1,8 @@
 package platform
 
 import (
+	"cmp"
+
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 )
@@ -137,9 +139,7 @@ var kubeletRestartNote = []string{"# If the kubelet runs, it starts etcd by itse
 
 // systemdPlatform fills in the commands for a platform that runs etcd through a systemd unit.
 func systemdPlatform(p Platform) Platform {
-	if p.Unit == "" {
-		p.Unit = "etcd"
-	}
+	p.Unit = cmp.Or(p.Unit, "etcd")
 
 	p.Status, p.Log = []string{"systemctl status {unit}"}, []string{"journalctl -u {unit} -n 1000 | etcd-monitor explain"}
 	p.Stop, p.Reload = []string{"systemctl stop {unit}"}, []string{"systemctl daemon-reload"}

@@ -13,12 +13,7 @@ import (
 // member's log. [historyConflict] decides whether two indexes are comparable at all.
 func rankSources(sources []*Source) {
 	kinds := []Kind{RunningMember, Backup, DataDirectory, DatabaseFile}
-	index := func(s *Source) uint64 {
-		if s.Index == nil {
-			return 0
-		}
-		return *s.Index
-	}
+	index := func(s *Source) uint64 { return *cmp.Or(s.Index, new(uint64)) }
 
 	slices.SortStableFunc(sources, func(a, b *Source) int {
 		return cmp.Or(

@@ -37,8 +37,10 @@ func (p *planner) nameOf(m cluster.ListedMember) string {
 	if i := slices.IndexFunc(p.Sources, func(s *Source) bool { return s.id == m.ID }); i >= 0 {
 		return p.Sources[i].Member
 	}
-	return cmp.Or(cluster.SafeLabel(m.Name), m.ID.String())
+	return labelOf(m)
 }
+
+func labelOf(m cluster.ListedMember) string { return cmp.Or(cluster.SafeLabel(m.Name), m.ID.String()) }
 
 func (p *planner) plannedPeerURLs(m cluster.ListedMember) []string {
 	if i := slices.IndexFunc(p.Members, func(planned backup.Member) bool { return planned.Name == m.Name }); i >= 0 {

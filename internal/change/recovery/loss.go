@@ -1,7 +1,6 @@
 package recovery
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,6 +8,7 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
@@ -120,7 +120,7 @@ func (p *planner) votersAreCurrent() bool {
 // It returns both as sorted lists of names.
 func (p *planner) partitionVoters(condition func(*Source) bool) (with, without []string) {
 	for _, m := range p.members() {
-		name := cmp.Or(cluster.SafeLabel(m.Name), m.ID.String())
+		name := labelOf(m)
 		switch {
 		case m.IsLearner:
 		case slices.ContainsFunc(p.relatedSources, func(s *Source) bool { return s.id == m.ID && condition(s) }):
@@ -177,10 +177,7 @@ func describeLostKeys(keys []string) string {
 		return ""
 	}
 
-	var shown []string
-	for _, key := range keys[:min(len(keys), maxShownKeys)] {
-		shown = append(shown, ops.FormatKey(key))
-	}
+	shown := lists.Map(keys[:min(len(keys), maxShownKeys)], ops.FormatKey)
 	if more := len(keys) - len(shown); more > 0 {
 		shown = append(shown, fmt.Sprintf("and %d more, which -w json lists", more))
 	}

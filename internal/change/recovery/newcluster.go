@@ -1,12 +1,12 @@
 package recovery
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -92,12 +92,8 @@ func (p *planner) stopOthers() {
 // otherMachines describes the machines of [planner.stopOthers]. The member list may be outdated, so the names are
 // given only as examples.
 func (p *planner) otherMachines() string {
-	var names []string
-	for _, m := range p.members() {
-		if m.ID != p.chosen.id {
-			names = append(names, cmp.Or(cluster.SafeLabel(m.Name), m.ID.String()))
-		}
-	}
+	others := lists.Filter(p.members(), func(m cluster.ListedMember) bool { return m.ID != p.chosen.id })
+	names := lists.Map(others, labelOf)
 	slices.Sort(names)
 
 	text := p.allExceptChosen()

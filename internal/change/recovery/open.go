@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/disk"
@@ -14,6 +13,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/datadir"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/local"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
 
@@ -79,14 +79,7 @@ func (f *Files) read(ctx context.Context, site platform.Site, directories, backu
 // AddDirectory adds the data directory of a member on this host, unless it is already a source. It reports whether it
 // has added a readable one. A directory that cannot be read does not block a recovery; see [Files.AddUnread].
 func (f *Files) AddDirectory(site platform.Site) bool {
-	member, _ := os.Stat(filepath.Join(site.DataDir, "member")) // os.SameFile returns false if either Stat fails.
-	isSame := func(s *Source) bool {
-		if s.dir == nil {
-			return false
-		}
-		given, _ := os.Stat(s.dir.Path)
-		return os.SameFile(given, member)
-	}
+	isSame := func(s *Source) bool { return s.dir != nil && local.SameDirectory(s.dir.Path, site.DataDir+"/member") }
 	if slices.ContainsFunc(f.Sources, isSame) {
 		return false
 	}
@@ -125,9 +118,7 @@ func (f *Files) Members() (all []cluster.ListedMember) {
 
 // walDirFor returns the site's --wal-dir if dir is the site's data directory, and "" otherwise.
 func walDirFor(dir string, site platform.Site) string {
-	given, _ := os.Stat(dir) // os.SameFile returns false if either Stat fails.
-	own, _ := os.Stat(site.DataDir)
-	if os.SameFile(given, own) {
+	if local.SameDirectory(dir, site.DataDir) {
 		return site.WALDir
 	}
 	return ""

@@ -3,6 +3,7 @@ package recovery
 import (
 	"slices"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -234,5 +235,5 @@ func (s *Source) writesAfter(index uint64) []datadir.Write {
 	if s.dir == nil {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(s.dir.Log.Writes), func(w datadir.Write) bool { return w.Index <= index })
+	return lists.Filter(s.dir.Log.Writes, func(w datadir.Write) bool { return w.Index > index })
 }

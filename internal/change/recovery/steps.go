@@ -280,7 +280,7 @@ func (p *planner) checkData(ctl, note string) {
 func (p *planner) removeLearners(ctl string) {
 	for _, m := range p.members() {
 		if m.IsLearner && m.ID != p.chosen.id {
-			name := cmp.Or(cluster.SafeLabel(m.Name), m.ID.String())
+			name := labelOf(m)
 			p.Steps = append(p.Steps, step.Entry{
 				Outline: step.ThisMachine + ": takes " + name + " off the member list",
 				Text:    "Remove the learner " + name + " if the list still has it.",

@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
@@ -197,14 +198,12 @@ func (m *machine) dialURLs(c *candidate, r networkInfo, listen []host.URL) (urls
 		}
 	}
 
-	far := func(u host.URL) int {
-		if socket, _ := u.Socket(); socket.Addr().IsLoopback() {
-			return 0
-		}
-		return 1
+	isLoopback := func(u host.URL) bool {
+		socket, _ := u.Socket()
+		return socket.Addr().IsLoopback()
 	}
-	slices.SortStableFunc(urls, func(a, b host.URL) int { return cmp.Compare(far(a), far(b)) })
-	return append(urls, sockets...)
+	loopback := lists.Filter(urls, isLoopback)
+	return slices.Concat(loopback, slices.DeleteFunc(urls, isLoopback), sockets)
 }
 
 // maxSiblingCerts limits how many certificate files are tried. kubespray keeps three certificates per host in a

@@ -13,6 +13,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
@@ -77,10 +78,7 @@ func (m *machine) isServerLog(file string) bool {
 
 // startsMember reports whether a command is known to run a member, directly or through a shell.
 func startsMember(program string, args []string) bool {
-	command := []host.Word{{Text: program}}
-	for _, arg := range args {
-		command = append(command, host.Word{Text: arg})
-	}
+	command := lists.Map(append([]string{program}, args...), func(text string) host.Word { return host.Word{Text: text} })
 	_, ok := findEtcdInvocation(command, newEnvironment())
 	return ok
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
@@ -216,10 +217,7 @@ func unitState(ctx context.Context, name string) unitStatus {
 		return unitStatus{text: "The state of its unit is unknown: " + err.Error()}
 	}
 
-	var properties variables
-	for line := range strings.FieldsSeq(string(out)) {
-		properties = append(properties, host.Word{Text: line})
-	}
+	properties := variables(lists.Map(strings.Fields(string(out)), func(line string) host.Word { return host.Word{Text: line} }))
 	active := properties.value("ActiveState")
 	s := unitStatus{startRequested: active != "inactive" && active != "", active: active == "active"}
 	s.outdated = properties.value("NeedDaemonReload") == "yes"

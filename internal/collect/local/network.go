@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
@@ -135,9 +136,7 @@ func (m *machine) networkInfoOf(c *candidate) (r networkInfo) {
 	if c.OwnNetwork {
 		sockets = listeningSockets(c.process.path(""))
 	}
-	for _, l := range c.process.openSockets(sockets) {
-		r.sockets = append(r.sockets, l.Address)
-	}
+	r.sockets = lists.Map(c.process.openSockets(sockets), func(l *host.Listener) netip.AddrPort { return l.Address })
 	slices.SortFunc(r.sockets, netip.AddrPort.Compare)
 	if !c.OwnNetwork {
 		return r

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
@@ -20,9 +21,7 @@ func (c *candidate) isSandboxed() bool { return c.Foreign || c.InContainer }
 
 // noteUnchecked adds a note that something could not be checked, unless the member already has that note.
 func (c *candidate) noteUnchecked(what string, err error) {
-	if note := fmt.Sprintf("%s could not be checked: %v.", what, err); !slices.Contains(c.Notes, note) {
-		c.Notes = append(c.Notes, note)
-	}
+	c.Notes = lists.AppendNew(c.Notes, fmt.Sprintf("%s could not be checked: %v.", what, err))
 }
 
 // userOrRoot returns the member's user, or root if the user is unknown. Assuming root means that no

@@ -127,11 +127,9 @@ func (p *process) startTime() time.Time {
 }
 
 func (p *process) settings() host.Settings {
-	words := func(what string, texts []string) (all []host.Word) {
-		for _, text := range texts {
-			all = append(all, host.Word{Text: text, Origin: host.Origin{File: what + " of process " + strconv.Itoa(p.pid)}})
-		}
-		return all
+	words := func(what string, texts []string) []host.Word {
+		origin := host.Origin{File: what + " of process " + strconv.Itoa(p.pid)}
+		return lists.Map(texts, func(text string) host.Word { return host.Word{Text: text, Origin: origin} })
 	}
 
 	environment, err := readFile(p.path("environ"))
@@ -283,11 +281,8 @@ func candidateFromProcess(p *process) *candidate {
 
 // k3sServer returns the k3s server process, which embeds etcd, or nil if there is none.
 func (m *machine) k3sServer() *process {
-	for _, p := range m.processes {
+	return lists.First(m.processes, func(p *process) bool {
 		serves := slices.Contains(strings.Fields(strings.Join(p.args, " ")), "server") // k3s writes its command as one argument.
-		if strings.HasPrefix(p.name, "k3s") && serves && p.user.ID == 0 && p.sharesNamespace("net") && p.isNotSetuid() {
-			return p
-		}
-	}
-	return nil
+		return strings.HasPrefix(p.name, "k3s") && serves && p.user.ID == 0 && p.sharesNamespace("net") && p.isNotSetuid()
+	})
 }
