@@ -50,7 +50,7 @@ func TestManualExitCodesMatchProgram(t *testing.T) {
 	}
 
 	manualSays(t, "operations.md", fmt.Sprintf("`false` with exit code %d", ctl.ExitNotSwapped))
-	manualSays(t, "operations.md", fmt.Sprintf("| %d | No, or not certain: `cas`, `ok-to-stop`, a doubtful or untested backup", ctl.ExitUntested))
+	manualSays(t, "operations.md", fmt.Sprintf("| %d | No, or not certain: `cas`, `ok-to-stop`, a backup that is doubtful", ctl.ExitUntested))
 	manualSays(t, "benchmarking.md", fmt.Sprintf("| worse | %d |", exitSLOMissed))
 }
 

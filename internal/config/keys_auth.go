@@ -11,7 +11,7 @@ var authKeys = []key{
 	{
 		path: "api.auth", kind: kindSection,
 		doc: "Authentication (in addition to the passwords and client certificates in `--web.config.file`) and authorization. " +
-			"All methods can be used at the same time. See [access](security.md#roles-and-permissions).",
+			"All methods can be used at the same time. See [Security](security.md#require-a-login).",
 	},
 	{
 		path: "api.auth.reading", kind: kindText, def: Everybody, check: oneOf(Everybody, Authenticated, Bound),
