@@ -19,10 +19,11 @@ type verdict struct {
 	exclusionNote Note // why the file does not count as a backup
 	readErrorNote Note // why its content is unknown
 
-	// These can expose a copy of an old backup. They are read from a plain snapshot, but in an object store, where each
-	// read is billed, only if it has no time in its name.
-	revision int64
-	tail     string
+	// These can expose a copy of an old backup. In an object store, where each read is billed, they are read only from
+	// a plain snapshot that has no time in its name.
+	revision   int64
+	tail       string // of the snapshot, even if that is packed
+	awaitsPeek bool   // they are unknown because the file is packed; see peekPacked
 }
 
 func (v verdict) backup() bool { return v.exclusionNote.Reason == "" }
@@ -70,7 +71,7 @@ func classifyContent(ctx context.Context, backend Backend, f File) (verdict, err
 		return exclude(f, Incomplete, "it is truncated: either it is still being written or the disk was full"), r.err
 	}
 
-	var v verdict
+	v := verdict{awaitsPeek: len(d.Packing) > 0}
 	if len(d.Packing) == 0 && f.Size%sectorSize == HashSize && (local || isDatedByFile(f.Name)) {
 		v.revision = peekRevision(r)
 		v.tail, _ = Tail(r, f.Size) // r keeps the error

@@ -118,6 +118,7 @@ func TestOnlyANewGoodBackupResetsTheAge(t *testing.T) {
 		"old copies, unchecked":         {revision: 30, files: []placed{{"a", 1, 20, saved}, {"b", 8, 5, nil}, {"c", 9, 6, nil}}, newest: 1, leftOut: "b:other_history c:other_history"},
 		"old copy among another tool's": {revision: 40, files: []placed{{"a", 1, 20, checked}, {"b", 2, 30, nil}, {"c", 9, 25, checked}}, newest: 2, leftOut: "c:other_history"},
 		"old copy among dated ones":     {revision: 40, files: []placed{{"etcd-20260502T030000Z.db", 2, 30, nil}, {"c", 9, 25, nil}}, newest: 2, leftOut: "c:other_history"},
+		"old copy of a large one":       {revision: 9000, files: []placed{{"a", 1, 8000, nil}, {"b", 9, 7999, nil}}, newest: 1, leftOut: "b:other_history"},
 		"rebuilt, and now down":         {files: []placed{{"a", 1, 30, nil}, {"b", 9, 12, nil}}, newest: 9},
 		"copy of the newest":            {revision: 40, files: []placed{{"a", 1, 20, saved}, {"b", 8, 20, nil}, {"c", 9, 20, checked}}, newest: 1},
 		"idle cluster":                  {revision: 20, files: []placed{{"a", 1, 20, saved}, {"b", 9, 20, nil}}, newest: 9},
@@ -137,16 +138,44 @@ func TestOnlyANewGoodBackupResetsTheAge(t *testing.T) {
 
 		"in a nested cluster's directory": {revision: 40, files: []placed{{"a", 1, 10, nil}, {"orders/b", 2, 20, nil}}, newest: 1, leftOut: "orders/b:other_name"},
 	} {
-		t.Run(name, func(t *testing.T) {
-			of := Owner{Name: "east", ID: "a", Revision: c.revision, Seen: mayDay(20), Homes: c.homes, Configured: []string{"east", "east/orders"}}
-			s, err := new(Finder).Scan(t.Context(), place(t, c.files...), of)
-			must(t, err)
+		for form, pack := range packers {
+			t.Run(name+"/"+form, func(t *testing.T) {
+				dir := place(t, c.files...)
+				for _, f := range c.files {
+					if f.record == nil {
+						repack(t, dir.Path(f.name), pack, mayDay(f.day))
+					}
+				}
 
-			if !s.Last.Equal(mayDay(c.newest)) || s.Proven.After(s.Last) || reasons(s.LeftOut) != c.leftOut {
-				t.Errorf("the newest is of %v, the newest tested of %v, and %q is left out; want day %d and %q", s.Last, s.Proven, reasons(s.LeftOut), c.newest, c.leftOut)
-			}
-		})
+				of := Owner{Name: "east", ID: "a", Revision: c.revision, Seen: mayDay(20), Homes: c.homes, Configured: []string{"east", "east/orders"}}
+				finder := new(Finder)
+				for range 2 { // the second time from memory
+					s, err := finder.Scan(t.Context(), dir, of)
+					must(t, err)
+
+					if !s.Last.Equal(mayDay(c.newest)) || s.Proven.After(s.Last) || reasons(s.LeftOut) != c.leftOut {
+						t.Errorf("the newest is of %v, the newest tested of %v, and %q is left out; want day %d and %q", s.Last, s.Proven, reasons(s.LeftOut), c.newest, c.leftOut)
+					}
+				}
+			})
+		}
 	}
+}
+
+var packers = map[string]func([]byte) []byte{
+	"plain":  func(b []byte) []byte { return b },
+	"gzip":   gzipped,
+	"zstd":   zstandard,
+	"zip":    func(b []byte) []byte { return zipped("a.db", b) },
+	"tar.gz": func(b []byte) []byte { return gzipped(tarred("a.db", b)) },
+}
+
+func repack(t *testing.T, file string, pack func([]byte) []byte, modified time.Time) {
+	t.Helper()
+	content, err := os.ReadFile(file)
+	must(t, err)
+	must(t, os.WriteFile(file, pack(content), 0o600))
+	must(t, os.Chtimes(file, modified, modified))
 }
 
 func TestDoubtSurvivesCompression(t *testing.T) {

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/sha256"
@@ -40,7 +41,7 @@ func originalNames(name string) []string {
 // inheritRecords handles backups that were compressed or archived after they were taken: it gives each one
 // the record of its original file, newest backup first. A matching name is not enough: the unpacked content
 // must have the SHA-256 given in the record. Only a doubt passes by name, for as long as the content is unknown.
-func (d Directory) inheritRecords(ctx context.Context, findings []scanResult) {
+func (d Directory) inheritRecords(ctx context.Context, findings []scanResult, deadline time.Time) {
 	var packed []*scanResult
 	for i := range findings {
 		if f := &findings[i]; f.backup() && f.record.Damage == "" && !f.record.SavedByUs() && Stem(f.file.Name) != f.file.Name {
@@ -49,7 +50,6 @@ func (d Directory) inheritRecords(ctx context.Context, findings []scanResult) {
 	}
 	slices.SortFunc(packed, func(a, b *scanResult) int { return Compare(b.record, a.record) })
 
-	began := time.Now()
 	for _, f := range packed {
 		for _, original := range originalNames(f.file.Name) {
 			r, _, err := readFirst(ctx, locations(d, original))
@@ -58,7 +58,7 @@ func (d Directory) inheritRecords(ctx context.Context, findings []scanResult) {
 				continue
 			}
 
-			if !f.unpacked && time.Since(began) < unpackingBudget {
+			if !f.unpacked && time.Now().Before(deadline) {
 				f.contentSHA256, f.unpacked = d.contentHash(ctx, f.file)
 			}
 			if f.contentSHA256 == "" {
@@ -80,24 +80,113 @@ func (d Directory) inheritRecords(ctx context.Context, findings []scanResult) {
 // contentHash returns the SHA-256 of the database in a packed file, or "" if it is damaged or
 // takes too long. final is false if the file could not be read this time.
 func (d Directory) contentHash(ctx context.Context, file File) (sum string, final bool) {
+	final = d.unpack(ctx, file, func(u *unpackedFile) {
+		h := sha256.New()
+		if _, err := io.Copy(h, u.database); err == nil {
+			sum = hex.EncodeToString(h.Sum(nil))
+		}
+	})
+	return sum, final
+}
+
+// peekPacked reads the revisions and tails of packed snapshots without a record, newest first. That is slow, and
+// needless unless some file could be a copy that looks new.
+func (d Directory) peekPacked(ctx context.Context, findings []scanResult, deadline time.Time) {
+	var packed []*scanResult
+	mayHaveCopy := false
+	for i := range findings {
+		f := &findings[i]
+		if f.firstSeen.IsZero() || !f.backup() || f.record.SavedByUs() {
+			continue
+		}
+		mayHaveCopy = mayHaveCopy || isDatedByFile(f.file.Name)
+		if f.awaitsPeek {
+			packed = append(packed, f)
+		}
+	}
+	slices.SortFunc(packed, func(a, b *scanResult) int { return Compare(b.record, a.record) })
+
+	for _, f := range packed {
+		if !mayHaveCopy || time.Now().After(deadline) {
+			return
+		}
+		f.awaitsPeek = !d.unpack(ctx, f.file, func(u *unpackedFile) {
+			revision, end := peekRevision(u), make([]byte, HashSize+1)
+			if n, _ := u.ReadAt(end, u.database.Size); n == HashSize { // A copied database has no hash.
+				f.revision, f.tail = revision, hex.EncodeToString(end[:n])
+			}
+		})
+	}
+}
+
+// unpack calls read with the database in a packed file, if it has one. It reports whether the outcome is final, which
+// it is not if the file could not be read this time.
+func (d Directory) unpack(ctx context.Context, file File, read func(*unpackedFile)) (final bool) {
 	f, err := os.Open(d.Path(file.Name))
 	if err != nil {
-		return "", false
+		return false
 	}
 
 	limit, cancel := context.WithTimeout(ctx, unpackingTimeout)
 	defer cancel()
 	context.AfterFunc(limit, func() { _ = f.Close() }) // closing the file also aborts the read
 
-	r, h := &errorTrackingReader{ReaderAt: f}, sha256.New()
-	database, err := FindDatabase(r, file.Size)
+	r := &errorTrackingReader{ReaderAt: f}
+	if database, err := FindDatabase(r, file.Size); err == nil {
+		u := &unpackedFile{packed: r, packedSize: file.Size, database: database}
+		read(u)
+		u.database.Close()
+	}
+
+	slow := limit.Err() != nil && ctx.Err() == nil
+	return slow || r.err == nil
+}
+
+// unpackedFile gives random access to a few pages of a packed database, without using the disk. To go back, it
+// unpacks the file again.
+type unpackedFile struct {
+	packed     io.ReaderAt
+	packedSize int64
+
+	database *Database // has been read up to the end of window
+	window   []byte
+	start    int64 // the offset of window
+	moves    int
+	err      error
+}
+
+func (u *unpackedFile) ReadAt(p []byte, at int64) (int, error) {
+	inWindow := at >= u.start && at-u.start <= int64(len(u.window)-len(p))
+	if !inWindow && u.err == nil {
+		u.err = u.moveWindow(at)
+	}
+	if u.err != nil {
+		return 0, u.err
+	}
+	return bytes.NewReader(u.window).ReadAt(p, at-u.start)
+}
+
+func (u *unpackedFile) moveWindow(to int64) error {
+	const windowSize, maxMoves = 64 << 10, 16 // Only a damaged tree needs more moves.
+
+	if u.moves++; u.moves > maxMoves || to < 0 {
+		return ErrNoDatabase
+	}
+
+	position := u.start + int64(len(u.window))
+	if to < position {
+		u.database.Close()
+		again, err := FindDatabase(u.packed, u.packedSize)
+		if err != nil {
+			return err
+		}
+		u.database, position = again, 0
+	}
+
+	_, err := io.CopyN(io.Discard, u.database, to-position)
 	if err == nil {
-		defer database.Close()
-		_, err = io.Copy(h, database)
+		u.start = to
+		u.window, err = io.ReadAll(io.LimitReader(u.database, windowSize))
 	}
-	if err != nil {
-		slow := limit.Err() != nil && ctx.Err() == nil
-		return "", slow || r.err == nil
-	}
-	return hex.EncodeToString(h.Sum(nil)), true
+	return err
 }

@@ -7,7 +7,7 @@ import (
 	"math"
 )
 
-// peekRevision returns the revision of a plain snapshot from a few of its pages, or 0 if they make no sense. It
+// peekRevision returns the revision of a snapshot from a few of its pages, or 0 if they make no sense. It
 // tests nothing.
 func peekRevision(snapshot io.ReaderAt) int64 {
 	t := boltTree{file: snapshot}
@@ -24,14 +24,15 @@ func peekRevision(snapshot io.ReaderAt) int64 {
 	}
 
 	revision := int64(1) // An empty database is at revision 1, but does not store that.
-	if last, _ := t.floor(keys, "\xff"); len(last) >= 8 {
-		revision = int64(binary.BigEndian.Uint64(last))
-	}
 
 	// If the last change was a deletion, a compaction may have removed it.
 	const compacted = "scheduledCompactRev"
 	if key, value := t.floor(meta, compacted); string(key) == compacted {
 		revision = max(revision, int64(binary.BigEndian.Uint64(t.read(value, 8))))
+	}
+
+	if last, _ := t.floor(keys, "\xff"); len(last) >= 8 {
+		revision = max(revision, int64(binary.BigEndian.Uint64(last)))
 	}
 
 	if t.damaged {

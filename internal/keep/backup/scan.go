@@ -102,7 +102,9 @@ func (f *Finder) Scan(ctx context.Context, backend Backend, of Owner) (State, er
 
 	findings, err := f.examineAll(ctx, backend, files)
 	if d, local := backend.(Directory); local && err == nil { // an object store charges for each download
-		d.inheritRecords(ctx, findings)
+		deadline := time.Now().Add(unpackingBudget)
+		d.inheritRecords(ctx, findings, deadline)
+		d.peekPacked(ctx, findings, deadline)
 	}
 	f.updateCache(findings)
 	if err != nil {
