@@ -138,13 +138,12 @@ var stepHandlers = map[Action]stepHandler{
 		check: func(f *Facts, s *Step) error {
 			return cmp.Or(f.checkDataCanBeDiscarded(f.Member(s.member)), f.checkRemovable(s.member))
 		},
-		skippable: func(f *Facts, s *Step) bool { m := f.Member(s.member); return m == nil || !m.Listed },
+		skippable: func(f *Facts, s *Step) bool { return !f.isListed(s.member) },
 		do: func(ctx context.Context, c clusterClient, _ *Facts, s *Step) error {
 			return c.removeMember(ctx, s.member)
 		},
 		pending: func(f *Facts, s *Step) error {
-			m := f.Member(s.member)
-			return errorIf(m != nil && m.Listed, s.Member+" is still in the member list")
+			return errorIf(f.isListed(s.member), s.Member+" is still in the member list")
 		},
 	},
 	AddLearner: {
@@ -282,7 +281,7 @@ func (f *Facts) transfereeOf(s *Step) *cluster.Member {
 	if s.transferee == 0 {
 		return f.bestTransferee(s.member)
 	}
-	if m := f.Member(s.transferee); m != nil && !m.Learner && unhealthyReason(m) == "" {
+	if m := f.Member(s.transferee); m != nil && CanLead(m) {
 		return m
 	}
 	return nil

@@ -16,7 +16,6 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
-	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/look"
@@ -145,6 +144,13 @@ func (c *Cluster) factsOf(ctx context.Context, v cluster.Verdict) Facts {
 	f.Kubernetes, f.KubernetesUnknown = cluster.IsTrue(usedByKubernetes), !usedByKubernetes.OK
 	f.AddedNames = c.addedNames(ctx, &f)
 	return f
+}
+
+// latestFacts returns the facts of the last observation.
+func (c *Cluster) latestFacts() Facts {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.lastFacts
 }
 
 // freshDigests implements clusterClient.
@@ -286,10 +292,7 @@ func retryable(err error) bool {
 // voters returns the started voters in the order in which to try them: the leader, then the others that were
 // healthy in the last observation, then the unhealthy ones.
 func (c *Cluster) voters() []cluster.ID {
-	c.mu.Lock()
-	f := c.lastFacts
-	c.mu.Unlock()
-
+	f := c.latestFacts()
 	var healthy, others []cluster.ID
 	for i := range f.Members {
 		switch m := &f.Members[i]; {
@@ -307,8 +310,7 @@ func (c *Cluster) voters() []cluster.ID {
 
 // startClients implements clusterClient.
 func (c *Cluster) startClients(f Facts) *simulatedClients {
-	ids := lists.Map(f.healthyVoters(), func(m *cluster.Member) cluster.ID { return m.ID })
-	return newSimulatedClients(ids, func(ctx context.Context, id cluster.ID) {
+	return newSimulatedClients(idsOf(f.healthyVoters()), func(ctx context.Context, id cluster.ID) {
 		if conn, err := c.conn(id); err == nil {
 			conn.ConfirmingRead(ctx)
 		}

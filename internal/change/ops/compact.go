@@ -31,14 +31,12 @@ type CompactHistory struct {
 func (CompactHistory) Name() string { return "compact" }
 
 // Plan implements Operation.
-func (c CompactHistory) Plan(f Facts) Plan {
-	p := newPlan(c, &f)
-	if len(p.Refusals) > 0 {
-		return p
-	}
+func (c CompactHistory) Plan(f Facts) Plan { return planWith(c, &f, c.fill) }
+
+func (c CompactHistory) fill(p *Plan, f *Facts) error {
 	if c.KeepAll {
 		p.advise("There is nothing to compact: no revision is older than revision 0.")
-		return p
+		return nil
 	}
 
 	if err := f.checkWatchers(c.IgnoreWatchers); err != nil {
@@ -51,15 +49,12 @@ func (c CompactHistory) Plan(f Facts) Plan {
 	}
 
 	if now := f.Revision(); now > 0 && c.UpTo > now {
-		p.refuse(fmt.Errorf("cannot compact to a future revision: the cluster is only at revision %d", f.Revision()))
-		return p
+		return fmt.Errorf("cannot compact to a future revision: the cluster is only at revision %d", now)
 	}
 
-	c.addStep(&p, &f)
-	if len(p.Steps) == 0 && f.compactableRevision() < f.Revision() {
-		p.refuse(errors.New("the members' revisions differ, so the members that are ahead cannot be compacted further"))
-	}
-	return p
+	c.addStep(p, f)
+	isHeldBack := len(p.Steps) == 0 && f.compactableRevision() < f.Revision()
+	return errorIf(isHeldBack, "the members' revisions differ, so the members that are ahead cannot be compacted further")
 }
 
 // addStep adds the compaction step to the plan if there is anything to compact.

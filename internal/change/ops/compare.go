@@ -11,7 +11,6 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
@@ -48,10 +47,7 @@ func (c *Cluster) compare(ctx context.Context, f *Facts) {
 	}
 
 	// Hashing puts load on a member, so the members are hashed one at a time, with the leader last.
-	order := lists.Map(f.healthyVoters(f.Leader.Leader), func(m *cluster.Member) cluster.ID { return m.ID })
-	if leader := f.Member(f.Leader.Leader); leader != nil && unhealthyReason(leader) == "" {
-		order = append(order, leader.ID)
-	}
+	order := idsOf(f.withLeaderLast(f.healthyVoters()))
 
 	written := false
 	for range maxCompareAttempts {

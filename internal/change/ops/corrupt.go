@@ -31,11 +31,25 @@ func (f *Facts) fingerprints() map[cluster.ID]cluster.Fingerprint {
 		return fingerprints
 	}
 	for id, h := range f.Data.Fingerprints {
-		if m := f.Member(id); m != nil && m.Listed {
+		if f.isListed(id) {
 			fingerprints[id] = h
 		}
 	}
 	return fingerprints
+}
+
+// uncompared returns the started members that have no fingerprint: learners, and voters that could not be hashed.
+func (f *Facts) uncompared() []*cluster.Member {
+	fingerprints := f.fingerprints()
+	return f.membersWhere(func(m *cluster.Member) bool {
+		_, known := fingerprints[m.ID]
+		return !known && m.Listed && m.Started
+	})
+}
+
+// failedToHash returns the healthy members whose data could not be hashed.
+func (f *Facts) failedToHash() []*cluster.Member {
+	return f.membersWhere(func(m *cluster.Member) bool { return f.Data != nil && f.Data.Failed[m.ID] != nil })
 }
 
 // dataDiffers reports whether etcd or the comparison has found that members have different data.
@@ -59,16 +73,9 @@ func (f *Facts) groupsByData() (groups [][]*cluster.Member) {
 	return groups
 }
 
-// joinLabels formats the members' labels as a sorted list, such as "m1, m2 and m3". members must not be empty.
+// joinLabels formats the members' labels as a sorted list, such as "m1, m2 and m3".
 func joinLabels(members []*cluster.Member) string {
-	labels := lists.Map(members, func(m *cluster.Member) string { return m.Label })
-	slices.Sort(labels)
-
-	last := len(labels) - 1
-	if last == 0 {
-		return labels[0]
-	}
-	return strings.Join(labels[:last], ", ") + " and " + labels[last]
+	return display.List(slices.Sorted(slices.Values(labelsOf(members))))
 }
 
 // membersByData classifies the started members by whether their data is correct, wrong or unknown.
@@ -149,15 +156,9 @@ func (f *Facts) noMajorityError() error {
 		}
 	}
 
-	fingerprints, missing := f.fingerprints(), false
-	for i := range f.Members {
-		m := &f.Members[i]
-		if _, known := fingerprints[m.ID]; !known && m.Listed && m.Started && !m.Learner {
-			text, missing = text+"; "+f.describeUncompared(m), true
-		}
-	}
-	if missing {
-		text += ". Repeat the command when the missing members can be compared. If that is not possible, find"
+	if missing := slices.DeleteFunc(f.uncompared(), isLearner); len(missing) > 0 {
+		text += "; " + strings.Join(lists.Map(missing, f.describeUncompared), "; ") +
+			". Repeat the command when the missing members can be compared. If that is not possible, find"
 	} else {
 		text += ". Find"
 	}
@@ -299,10 +300,8 @@ func (f *Facts) warnOfUncompared(p *Plan) {
 	if f.TrustedMember != "" {
 		p.advise("--trust has no effect, because no members were found to have different data.")
 	}
-	for i := range f.Members {
-		if m := &f.Members[i]; f.Data != nil && f.Data.Failed[m.ID] != nil {
-			p.advise("Warning: " + f.describeUncompared(m) + ".")
-		}
+	for _, m := range f.failedToHash() {
+		p.advise("Warning: " + f.describeUncompared(m) + ".")
 	}
 }
 
@@ -315,7 +314,7 @@ func (RepairCorrupt) Name() string { return "repair corrupt" }
 
 // Plan implements Operation.
 func (r RepairCorrupt) Plan(f Facts) Plan {
-	p := r.planRepair(f)
+	p := planWith(r, &f, r.fill)
 	p.Agreement = f.agreement()
 	if f.CannotConnect() {
 		return p
@@ -328,38 +327,32 @@ func (r RepairCorrupt) Plan(f Facts) Plan {
 	return p
 }
 
-func (r RepairCorrupt) planRepair(f Facts) Plan {
-	p := newPlan(r, &f)
-	if len(p.Refusals) > 0 {
-		return p
-	}
-
+func (RepairCorrupt) fill(p *Plan, f *Facts) error {
 	if f.dataDiffers() {
-		p.refuse(f.checkAllAgree(0))
-		if len(p.Refusals) == 0 {
-			f.planCorruptAlarm(&p, 0)
+		err := f.checkAllAgree(0)
+		if err == nil {
+			f.planCorruptAlarm(p, 0)
 		}
 		p.advise("To prevent a repeat, check the disk and memory of any member that differed, never start a member from a copied " +
 			"data directory, and run the latest patch release of etcd.")
-		return p
+		return err
 	}
 
-	p.refuse(f.checkAllCompared())
-	switch {
-	case len(p.Refusals) > 0:
+	switch err := f.checkAllCompared(); {
+	case err != nil:
 		p.advise("The CORRUPT alarm is not active, but it is unknown whether all members have the same data.")
 		if found := f.describeDivergence(); found != "" {
 			p.advise(found + ".")
 		}
-		return p
+		return err
 	case len(f.fingerprints()) > 1:
 		p.advise("The CORRUPT alarm is not active, and " + joinLabels(f.groupsByData()[0]) + " have the same data.")
 	default:
 		p.advise("The CORRUPT alarm is not active, and there is no second voting member to compare with.")
 	}
 
-	f.warnOfUncompared(&p)
-	return p
+	f.warnOfUncompared(p)
+	return nil
 }
 
 // checkAllCompared returns an error if any started member was missing from the data comparison.
@@ -369,11 +362,8 @@ func (f *Facts) checkAllCompared() error {
 	}
 
 	var missing []string
-	fingerprints := f.fingerprints()
-	for i := range f.Members {
-		m := &f.Members[i]
-		switch _, known := fingerprints[m.ID]; {
-		case known || !m.Listed || !m.Started:
+	for _, m := range f.uncompared() {
+		switch {
 		case m.Learner:
 			missing = append(missing, f.describeUncompared(m)+". Repeat the command when it has been promoted or removed")
 		case f.voterCount() > 1:
@@ -391,10 +381,8 @@ func disarmCorrupt(ctx context.Context, c clusterClient, f *Facts, _ *Step) erro
 		return err
 	}
 
-	for _, a := range f.alarms(cluster.Corrupt) {
-		if err := c.disarm(ctx, a); err != nil {
-			return err
-		}
+	if err := f.changeAlarms(ctx, cluster.Corrupt, c.disarm); err != nil {
+		return err
 	}
 
 	// Before etcd 3.6, disarming any alarm makes the running members accept writes again, even if NOSPACE is
@@ -408,10 +396,18 @@ func disarmCorrupt(ctx context.Context, c clusterClient, f *Facts, _ *Step) erro
 		return nil
 	}
 	for _, change := range []func(context.Context, cluster.Alarm) error{c.disarm, c.raiseAlarm} {
-		for _, a := range f.alarms(cluster.NoSpace) {
-			if err := change(ctx, a); err != nil {
-				return fmt.Errorf("re-raise the NOSPACE alarm: %w", err)
-			}
+		if err := f.changeAlarms(ctx, cluster.NoSpace, change); err != nil {
+			return fmt.Errorf("re-raise the NOSPACE alarm: %w", err)
+		}
+	}
+	return nil
+}
+
+// changeAlarms disarms or raises every alarm of a kind, including those of removed members.
+func (f *Facts) changeAlarms(ctx context.Context, kind string, change func(context.Context, cluster.Alarm) error) error {
+	for _, a := range f.alarms(kind) {
+		if err := change(ctx, a); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -57,8 +57,8 @@ func (f *Facts) agreement() *Agreement {
 	}
 
 	a.Warnings = append(a.Warnings, leftOut...)
-	for i := range f.Members {
-		if m := &f.Members[i]; f.voterCount() > 1 && f.Data != nil && f.Data.Failed[m.ID] != nil {
+	for _, m := range f.failedToHash() {
+		if f.voterCount() > 1 {
 			a.Warnings = append(a.Warnings, f.describeUncompared(m)+".")
 		}
 	}

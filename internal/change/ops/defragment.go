@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
@@ -247,7 +248,7 @@ func (f *Facts) estimateDowntime(id cluster.ID, db databaseSizes) (seconds float
 
 // selectMembers returns the named members, or all members if names is empty. The leader comes last.
 func (f *Facts) selectMembers(names []string) ([]*cluster.Member, error) {
-	var named, list, leader []*cluster.Member
+	var named []*cluster.Member
 	for _, name := range names {
 		m, err := f.findMember(name)
 		if err != nil {
@@ -256,16 +257,14 @@ func (f *Facts) selectMembers(names []string) ([]*cluster.Member, error) {
 		named = append(named, m)
 	}
 
-	for i := range f.Members {
-		switch m := &f.Members[i]; {
-		case len(names) > 0 && !slices.Contains(named, m):
-		case m.ID == f.Leader.Leader:
-			leader = append(leader, m)
-		default:
-			list = append(list, m)
-		}
-	}
-	return append(list, leader...), nil
+	selected := f.membersWhere(func(m *cluster.Member) bool { return len(names) == 0 || slices.Contains(named, m) })
+	return f.withLeaderLast(selected), nil
+}
+
+func (f *Facts) withLeaderLast(members []*cluster.Member) []*cluster.Member {
+	leads := func(m *cluster.Member) bool { return m.ID == f.Leader.Leader }
+	leader := lists.Filter(members, leads)
+	return append(slices.DeleteFunc(members, leads), leader...)
 }
 
 // bestTransferee returns the best successor to the leader, which is the healthy voter with the smallest lag,

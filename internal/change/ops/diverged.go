@@ -28,15 +28,11 @@ func (f *Facts) checkSameRevisions() error {
 
 // compactableRevision returns the highest revision that every healthy voter can compact to, or 0 if it is unknown.
 func (f *Facts) compactableRevision() int64 {
-	if f.describeDivergence() == "" {
-		return f.Revision() // Members with a lower revision are only lagging.
-	}
-	return f.lowestRevision()
-}
-
-// lowestRevision returns the lowest revision of any healthy voter; 0 if unknown.
-func (f *Facts) lowestRevision() int64 {
 	revision := f.Revision()
+	if f.describeDivergence() == "" {
+		return revision // Members with a lower revision are only lagging.
+	}
+
 	for _, m := range f.healthyVoters() {
 		if m.Status != nil {
 			revision = min(revision, m.Read.Revision.Or(m.Status.Revision.Or(revision)))

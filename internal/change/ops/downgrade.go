@@ -10,6 +10,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
@@ -24,16 +25,15 @@ type AllowDowngrade struct {
 func (AllowDowngrade) Name() string { return "enable downgrade" }
 
 // Plan implements Operation.
-func (o AllowDowngrade) Plan(f Facts) Plan {
-	p := newPlan(o, &f)
+func (o AllowDowngrade) Plan(f Facts) Plan { return planWith(o, &f, o.fill) }
+
+func (o AllowDowngrade) fill(p *Plan, f *Facts) error {
 	to, ok := o.targetRelease()
 	if !ok {
-		p.refuse(fmt.Errorf("%q is not a version such as 3.5", o.To))
-	} else if len(p.Refusals) == 0 {
-		p.refuse(f.checkDowngrade(to))
+		return fmt.Errorf("%q is not a version such as 3.5", o.To)
 	}
-	if len(p.Refusals) > 0 {
-		return p
+	if err := f.checkDowngrade(to); err != nil {
+		return err
 	}
 
 	if f.downgradeTarget() != to {
@@ -43,15 +43,14 @@ func (o AllowDowngrade) Plan(f Facts) Plan {
 		p.advise("Before you restart a member, take a backup with " + f.quotedCommand("snapshot save FILE") +
 			", and remove the flags that the older version lacks: " + check.DowngradeGuide)
 	} else if err := f.checkStorageVersion(to); err != nil {
-		p.refuse(fmt.Errorf("the downgrade is enabled, but do not restart another member now: %w", err))
-		return p
+		return fmt.Errorf("the downgrade is enabled, but do not restart another member now: %w", err)
 	}
 
 	p.advise(fmt.Sprintf("Restart one member at a time with the latest etcd %s, while all others are healthy. "+
 		"The downgrade completes automatically after the last restart.",
 		formatMinorVersion(to)))
 	p.advise("Until then, no newer member can join. To cancel the downgrade: " + f.quotedCommand("downgrade cancel") + ".")
-	return p
+	return nil
 }
 
 // targetRelease returns the minor version to downgrade to, and false if To is not a version.
@@ -94,10 +93,7 @@ func (f *Facts) checkDowngrade(to cluster.Release) error {
 		return errors.New("not every member is healthy: " + strings.Join(list, "; "))
 	}
 
-	var all []cluster.Release
-	for i := range f.Members {
-		all = append(all, releaseOf(&f.Members[i]))
-	}
+	all := lists.Map(f.Members, releaseOf)
 	oldest, newest := slices.MinFunc(all, cluster.Release.Compare), slices.MaxFunc(all, cluster.Release.Compare)
 	switch previous := (cluster.Release{newest[0], newest[1] - 1}); {
 	case oldest.Minor() != newest.Minor():
@@ -119,7 +115,7 @@ func (f *Facts) checkDowngrade(to cluster.Release) error {
 }
 
 // releaseOf returns the release that a member runs, 0.0.0 if it is unknown.
-func releaseOf(m *cluster.Member) (r cluster.Release) {
+func releaseOf(m cluster.Member) (r cluster.Release) {
 	if m.Status != nil {
 		r, _ = cluster.ParseRelease(m.Status.Version)
 	}
@@ -136,7 +132,7 @@ func (f *Facts) checkStorageVersion(to cluster.Release) (err error) {
 		}
 		has, ok := cluster.ParseRelease(m.Status.StorageVersion)
 		if !ok {
-			has = releaseOf(&m) // 3.5 does not report the format
+			has = releaseOf(m) // 3.5 does not report the format
 		}
 		if has.Minor() != to {
 			err = fmt.Errorf("%s still uses the storage format of etcd %s", m.Label, formatMinorVersion(has))

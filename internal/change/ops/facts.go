@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
@@ -100,15 +101,35 @@ func (f *Facts) MemberProblems() (list []string) {
 	return list
 }
 
-// healthyVoters returns the healthy voters, except for the given ones.
-func (f *Facts) healthyVoters(except ...cluster.ID) []*cluster.Member {
-	var list []*cluster.Member
+// isListed reports whether a member is in the member list.
+func (f *Facts) isListed(id cluster.ID) bool {
+	m := f.Member(id)
+	return m != nil && m.Listed
+}
+
+func isLearner(m *cluster.Member) bool { return m.Listed && m.Learner }
+
+// membersWhere returns the members that match.
+func (f *Facts) membersWhere(matches func(*cluster.Member) bool) (list []*cluster.Member) {
 	for i := range f.Members {
-		if m := &f.Members[i]; !m.Learner && unhealthyReason(m) == "" && !slices.Contains(except, m.ID) {
+		if m := &f.Members[i]; matches(m) {
 			list = append(list, m)
 		}
 	}
 	return list
+}
+
+// healthyVoters returns the healthy voters, except for the given ones.
+func (f *Facts) healthyVoters(except ...cluster.ID) []*cluster.Member {
+	return f.membersWhere(func(m *cluster.Member) bool { return CanLead(m) && !slices.Contains(except, m.ID) })
+}
+
+func idsOf(members []*cluster.Member) []cluster.ID {
+	return lists.Map(members, func(m *cluster.Member) cluster.ID { return m.ID })
+}
+
+func labelsOf(members []*cluster.Member) []string {
+	return lists.Map(members, func(m *cluster.Member) string { return m.Label })
 }
 
 // alarms returns the active alarms of the given type, including alarms that name a removed member or no member.

@@ -12,37 +12,25 @@ type HandOver struct{ To string }
 func (HandOver) Name() string { return "move leader" }
 
 // Plan implements Operation.
-func (o HandOver) Plan(f Facts) Plan {
-	p := newPlan(o, &f)
-	if len(p.Refusals) > 0 {
-		return p
-	}
+func (o HandOver) Plan(f Facts) Plan { return planWith(o, &f, o.fill) }
 
+func (o HandOver) fill(p *Plan, f *Facts) error {
 	transferee, err := f.findMember(o.To)
 	if err != nil {
-		p.refuse(err)
-		return p
+		return err
 	}
 
 	leader := f.Member(f.Leader.Leader)
-	if leader == nil {
-		p.refuse(errNoLeader)
-		return p
-	}
-	if transferee == leader {
+	switch {
+	case leader == nil:
+		return errNoLeader
+	case transferee == leader:
 		p.advise(transferee.Label + " is already the leader.")
-		return p
-	}
-
-	why := unhealthyReason(transferee)
-	if transferee.Learner {
-		why = cmp.Or(why, "it is a learner")
-	}
-	if why != "" {
-		p.refuse(errors.New(transferee.Label + " cannot take over the leadership: " + why))
-		return p
+		return nil
+	case !CanLead(transferee):
+		return errors.New(transferee.Label + " cannot take over the leadership: " + cmp.Or(unhealthyReason(transferee), "it is a learner"))
 	}
 
 	p.addStep(MoveLeader, leader, leader.Label+" transfers leadership to "+transferee.Label).transferee = transferee.ID
-	return p
+	return nil
 }

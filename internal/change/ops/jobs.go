@@ -176,10 +176,8 @@ func (j *Jobs) find(id string) *Job {
 func (j *Jobs) List() []Job {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	list := make([]Job, 0, len(j.jobs))
-	for _, job := range slices.Backward(j.jobs) {
-		list = append(list, *job)
-	}
+	list := lists.MapNonNil(j.jobs, func(job *Job) Job { return *job })
+	slices.Reverse(list)
 	return list
 }
 

@@ -13,6 +13,8 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 const (
@@ -71,12 +73,10 @@ func (t keyTotals) shareOf(all keyTotals) float64 {
 func (t keyTotals) writesPerKey() float64 { return float64(t.writes) / float64(max(t.keys, 1)) }
 
 func sampleOf(kvs []*mvccpb.KeyValue) []sampledKey {
-	sample := make([]sampledKey, len(kvs))
-	for i, kv := range kvs {
+	return lists.Map(kvs, func(kv *mvccpb.KeyValue) sampledKey {
 		size := int64(len(kv.GetKey()) + len(kv.GetValue()))
-		sample[i] = sampledKey{name: string(kv.GetKey()), totals: keyTotals{keys: 1, bytes: size, writes: kv.GetVersion()}}
-	}
-	return sample
+		return sampledKey{name: string(kv.GetKey()), totals: keyTotals{keys: 1, bytes: size, writes: kv.GetVersion()}}
+	})
 }
 
 func newKeySpan(sample []sampledKey, unread int64, end string) *keySpan {

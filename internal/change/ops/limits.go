@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -102,13 +103,8 @@ func tooManyLearners(learners []string) string {
 }
 
 // describeLearners describes the learners of the cluster, and what to do about them.
-func (f *Facts) describeLearners() (list []string) {
-	for i := range f.Members {
-		if m := &f.Members[i]; m.Listed && m.Learner {
-			list = append(list, f.describeBlocker(m))
-		}
-	}
-	return list
+func (f *Facts) describeLearners() []string {
+	return lists.Map(f.membersWhere(isLearner), f.describeBlocker)
 }
 
 // describeBlocker describes a member that blocks a membership change, and how to resolve the problem.
@@ -144,11 +140,6 @@ func (f *Facts) describeBlocker(m *cluster.Member) string {
 
 // describeBlockingVoters describes the unhealthy voters and how to repair or remove each of them.
 func (f *Facts) describeBlockingVoters() string {
-	var list []string
-	for i := range f.Members {
-		if m := &f.Members[i]; m.Listed && !m.Learner && unhealthyReason(m) != "" {
-			list = append(list, f.describeBlocker(m))
-		}
-	}
-	return cmp.Or(strings.Join(list, "; "), "too few other members are healthy")
+	unhealthy := f.membersWhere(func(m *cluster.Member) bool { return m.Listed && !m.Learner && unhealthyReason(m) != "" })
+	return cmp.Or(strings.Join(lists.Map(unhealthy, f.describeBlocker), "; "), "too few other members are healthy")
 }

@@ -116,7 +116,7 @@ func (c *Cluster) lock(ctx context.Context, operation string) (heldLock, error) 
 	}
 	if operation == undeleteName {
 		if err := c.unlockKilledUndelete(ctx, host); err != nil {
-			return nil, err
+			return nil, fmt.Errorf("release any lock left by an undelete command that was killed: %w", err)
 		}
 	}
 
@@ -143,21 +143,10 @@ func (c *Cluster) lock(ctx context.Context, operation string) (heldLock, error) 
 // still be running in a container with the same host name. It would then stop at its next lock check, and
 // neither process can overwrite a key.
 func (c *Cluster) unlockKilledUndelete(ctx context.Context, host string) error {
-	texts, err := c.holders(ctx)
-	if err != nil {
-		return c.explainReadError(err)
-	}
-
-	for _, text := range texts {
+	return c.unlockWhere(ctx, func(text string) bool {
 		var h storedHolder
-		if json.Unmarshal([]byte(text), &h) != nil || h.Operation != undeleteName || h.Host != host || h.PID <= 0 || processRuns(h.PID) {
-			continue
-		}
-		if err := c.unlock(ctx, text); err != nil {
-			return fmt.Errorf("release the lock left by an undelete command that was killed: %w", err)
-		}
-	}
-	return nil
+		return json.Unmarshal([]byte(text), &h) == nil && h.Operation == undeleteName && h.Host == host && h.PID > 0 && !processRuns(h.PID)
+	})
 }
 
 // store writes the lock to the cluster. It waits for the response even if ctx is cancelled, because etcd could
@@ -245,10 +234,7 @@ func (c *Cluster) explainReadError(err error) error {
 		return errNeedsRoot
 	}
 
-	c.mu.Lock()
-	f := c.lastFacts
-	c.mu.Unlock()
-
+	f := c.latestFacts()
 	why := f.checkOperable()
 	switch {
 	case f.CannotConnect() && !errors.Is(err, context.Canceled): // err would only repeat that the connection or the login failed.
@@ -278,14 +264,16 @@ func (c *Cluster) Holders(ctx context.Context) ([]Holder, error) {
 func (c *Cluster) Unlock(ctx context.Context, dead []Holder) error {
 	ctx, cancel := context.WithTimeout(ctx, lockTimeout)
 	defer cancel()
+	return c.unlockWhere(ctx, func(text string) bool { return slices.Contains(dead, parseHolder(text)) })
+}
+
+func (c *Cluster) unlockWhere(ctx context.Context, isDead func(text string) bool) error {
 	texts, err := c.holders(ctx)
 	if err != nil {
-		return err
+		return c.explainReadError(err)
 	}
-	for _, text := range texts {
-		if !slices.Contains(dead, parseHolder(text)) {
-			continue
-		}
+
+	for _, text := range lists.Filter(texts, isDead) {
 		if err := c.unlock(ctx, text); err != nil {
 			return err
 		}

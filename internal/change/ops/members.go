@@ -90,61 +90,57 @@ type RemoveFromCluster struct{ Member string }
 func (RemoveFromCluster) Name() string { return "remove member" }
 
 // Plan implements Operation.
-func (r RemoveFromCluster) Plan(f Facts) Plan {
-	p := newPlan(r, &f)
-	if len(p.Refusals) > 0 {
-		return p
-	}
+func (r RemoveFromCluster) Plan(f Facts) Plan { return planWith(r, &f, r.fill) }
 
+func (r RemoveFromCluster) fill(p *Plan, f *Facts) error {
 	m, err := f.findMember(r.Member)
 	if err != nil {
-		p.refuse(err)
 		if f.hasCorruptAlarm() {
 			p.advise("If it was already removed, disarm the CORRUPT alarm with " + f.quotedCommand("repair corrupt") + ".")
 		}
-		return p
+		return err
 	}
 
-	f.planRemoval(&p, m)
-	if after := f.voterCount() - 1; p.Allowed() && !m.Learner && len(f.healthyVoters(m.ID)) == cluster.QuorumSize(after) {
+	err = f.planRemoval(p, m)
+	if after := f.voterCount() - 1; err == nil && !m.Learner && len(f.healthyVoters(m.ID)) == cluster.QuorumSize(after) {
 		p.advise(fmt.Sprintf("Afterwards, the cluster will lose its quorum if any voting member fails (%d remaining).", after))
 	}
-	return p
+	return err
 }
 
-// planRemoval adds the steps that remove a member, or refuses the plan and advises what to do first.
-func (f *Facts) planRemoval(p *Plan, m *cluster.Member) {
+// planRemoval adds the steps that remove a member, or returns an error and advises what to do first.
+func (f *Facts) planRemoval(p *Plan, m *cluster.Member) error {
 	if err := f.checkDataCanBeDiscarded(m); err != nil {
-		p.refuse(fmt.Errorf("%s cannot be removed: %w", f.describeMember(m), err))
-		return
+		return fmt.Errorf("%s cannot be removed: %w", f.describeMember(m), err)
 	}
 	if err := f.checkRemovable(m.ID); err != nil {
-		p.refuse(fmt.Errorf("%s cannot be removed: %w", f.describeMember(m), err))
 		f.adviseRemoval(p, m)
-		return
+		return fmt.Errorf("%s cannot be removed: %w", f.describeMember(m), err)
 	}
 
-	if m.ID == f.Leader.Leader {
-		p.addStep(MoveLeader, m, m.Label+" transfers leadership so that writes continue")
-	}
-	p.addStep(RemoveMember, m, "remove "+f.describeMember(m)+" from the cluster")
+	f.addRemovalSteps(p, m)
 	f.planCorruptAlarm(p, m.ID)
 	if f.NoSpace() {
 		p.advise("The NOSPACE alarm stays active, even if it names " + m.Label + ": clear it afterwards with " + f.quotedCommand("repair nospace") + ".")
 	}
+	return nil
+}
+
+func (f *Facts) addRemovalSteps(p *Plan, m *cluster.Member) {
+	if m.ID == f.Leader.Leader {
+		p.addStep(MoveLeader, m, m.Label+" transfers leadership so that writes continue")
+	}
+	p.addStep(RemoveMember, m, "remove "+f.describeMember(m)+" from the cluster")
 }
 
 // adviseRemoval adds advice on what must be done before m can be removed, and lists the members that are safe
 // to remove.
 func (f *Facts) adviseRemoval(p *Plan, m *cluster.Member) {
-	var safe []string
-	for i := range f.Members {
-		if o := &f.Members[i]; o.Listed && f.checkRemovable(o.ID) == nil && f.checkDataCanBeDiscarded(o) == nil {
-			safe = append(safe, o.Label)
-		}
-	}
+	safe := f.membersWhere(func(o *cluster.Member) bool {
+		return f.checkRemovable(o.ID) == nil && f.checkDataCanBeDiscarded(o) == nil
+	})
 	if len(safe) > 0 {
-		p.advise("Safe to remove: " + strings.Join(safe, ", ") + ".")
+		p.advise("Safe to remove: " + strings.Join(labelsOf(safe), ", ") + ".")
 	}
 
 	switch {
@@ -171,31 +167,28 @@ type AddToCluster struct {
 func (AddToCluster) Name() string { return "add member" }
 
 // Plan implements Operation.
-func (a AddToCluster) Plan(f Facts) Plan {
-	p := newPlan(a, &f)
-	if len(p.Refusals) > 0 {
-		return p
-	}
-	if m := a.waitingLearner(&f); m != nil {
-		a.resume(&p, &f, m)
-		return p
+func (a AddToCluster) Plan(f Facts) Plan { return planWith(a, &f, a.fill) }
+
+func (a AddToCluster) fill(p *Plan, f *Facts) error {
+	if m := a.waitingLearner(f); m != nil {
+		return a.resume(p, f, m)
 	}
 
-	advice, err := a.validate(&f, 0)
+	advice, err := a.validate(f, 0)
 	if err != nil {
-		p.refuse(err)
-		return p
+		return err
 	}
 	p.Advice = append(p.Advice, advice...)
 	if list := f.describeLearners(); len(list) > 0 {
 		p.advise(tooManyLearners(list) + ".")
 	}
-	f.planCorruptAlarm(&p, 0)
-	a.addSteps(&p, &f, 0)
+
+	f.planCorruptAlarm(p, 0)
+	a.addSteps(p, f, 0)
 	if !a.Promote {
 		p.advise("Once it is running and has caught up, promote it: " + f.ctl() + " member promote " + display.ShellQuote(a.Member))
 	}
-	return p
+	return nil
 }
 
 // waitingLearner returns the learner that an interrupted run has added but not promoted, or nil.
@@ -208,16 +201,16 @@ func (a AddToCluster) waitingLearner(f *Facts) *cluster.Member {
 }
 
 // resume adds the steps that remain for a waiting learner.
-func (a AddToCluster) resume(p *Plan, f *Facts, m *cluster.Member) {
+func (a AddToCluster) resume(p *Plan, f *Facts, m *cluster.Member) error {
 	if err := cmp.Or(f.checkLeaderData(), f.checkExtraVoter(0)); err != nil {
-		p.refuse(err)
-		return
+		return err
 	}
 
 	if !m.Started {
 		f.adviseStart(p, a, a.initialCluster(f, m.ID))
 	}
 	a.addPromotion(p, m)
+	return nil
 }
 
 // validate returns an error if the member cannot be added as described, and advice about likely mistakes.
@@ -299,15 +292,12 @@ type Promote struct{ Member string }
 func (Promote) Name() string { return "promote member" }
 
 // Plan implements Operation.
-func (o Promote) Plan(f Facts) Plan {
-	p := newPlan(o, &f)
-	if len(p.Refusals) > 0 {
-		return p
-	}
+func (o Promote) Plan(f Facts) Plan { return planWith(o, &f, o.fill) }
+
+func (o Promote) fill(p *Plan, f *Facts) error {
 	m, err := f.findMember(o.Member)
 	if err != nil {
-		p.refuse(err)
-		return p
+		return err
 	}
 
 	err = f.checkPromotable(m.ID)
@@ -321,11 +311,10 @@ func (o Promote) Plan(f Facts) Plan {
 		err = errors.New("the quorum would depend on it, and it is unknown whether it is running: add its client URL to the endpoints")
 	}
 	if err != nil {
-		p.refuse(fmt.Errorf("%s cannot be promoted: %w", f.describeMember(m), err))
-		return p
+		return fmt.Errorf("%s cannot be promoted: %w", f.describeMember(m), err)
 	}
 
-	f.warnOfUncompared(&p)
+	f.warnOfUncompared(p)
 	p.addStep(PromoteMember, m, "give "+m.Label+" its vote").unreached = m.Unreached
-	return p
+	return nil
 }

@@ -1,6 +1,7 @@
 package ops
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -58,10 +59,8 @@ func (c *Cluster) addLearner(ctx context.Context, name string, peerURLs []string
 	// same ID was added and removed within the same second, etcd returns ErrMemberNotFound, so retry a second
 	// later.
 	err := c.retry(ctx, add)
-	if errors.Is(err, rpctypes.ErrMemberNotFound) {
-		if background.Sleep(ctx, time.Second) {
-			err = c.retry(ctx, add)
-		}
+	if errors.Is(err, rpctypes.ErrMemberNotFound) && background.Sleep(ctx, time.Second) {
+		err = c.retry(ctx, add)
 	}
 
 	if errors.Is(err, rpctypes.ErrPeerURLExist) { // perhaps added by an earlier attempt whose response was lost
@@ -121,10 +120,7 @@ func (c *Cluster) storeName(ctx context.Context, id cluster.ID, name string) err
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	_, err := c.storeNote(ctx, putKey(namePrefix+id.String(), name), nameRolePrefix(id)+name)
-
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.names[id] = name
+	c.rememberName(id, name)
 	return err
 }
 
@@ -193,28 +189,19 @@ func (c *Cluster) addedNames(ctx context.Context, f *Facts) map[cluster.ID]strin
 	return names
 }
 
-func (c *Cluster) readName(ctx context.Context, id cluster.ID) (name string) {
-	err := c.retryFor(ctx, callTimeout, func(ctx context.Context, conn *etcd.Conn) error {
-		resp, err := conn.KV.Range(ctx, &pb.RangeRequest{Key: []byte(namePrefix + id.String())})
-		for _, kv := range resp.GetKvs() {
-			name = string(kv.GetValue())
-		}
-		if err != nil || name != "" {
-			return err
-		}
+func (c *Cluster) readName(ctx context.Context, id cluster.ID) string {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
 
-		roles, err := conn.Auth.RoleList(ctx, &pb.AuthRoleListRequest{})
-		for _, role := range roles.GetRoles() {
-			if given, ours := strings.CutPrefix(role, nameRolePrefix(id)); ours {
-				name = given
-			}
-		}
-		return err
-	})
+	texts, err := c.readNotes(ctx, namePrefix+id.String(), nameRolePrefix(id))
 	if err == nil {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		c.names[id] = name
+		c.rememberName(id, cmp.Or(texts...))
 	}
-	return name
+	return cmp.Or(texts...)
+}
+
+func (c *Cluster) rememberName(id cluster.ID, name string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.names[id] = name
 }

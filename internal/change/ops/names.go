@@ -1,13 +1,13 @@
 package ops
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -64,37 +64,22 @@ func (f *Facts) describeMember(m *cluster.Member) string {
 // hexadecimal, as etcdctl prints it, or decimal, as in etcdctl's JSON output. A member that has never started
 // is also found by the name it was added with.
 func (f *Facts) findMember(name string) (*cluster.Member, error) {
-	var found []*cluster.Member
-	for i := range f.Members {
-		if m := &f.Members[i]; f.hasName(m, name) {
-			found = append(found, m)
-		}
-	}
-	if len(found) == 1 {
+	found := f.membersWhere(func(m *cluster.Member) bool { return f.hasName(m, name) })
+	switch len(found) {
+	case 1:
 		return found[0], nil
+	case 0:
+		all := lists.Map(f.Members, func(m cluster.Member) string { return f.describeMember(&m) })
+		return nil, noMemberError{fmt.Errorf("the cluster has no member %q; its members are %s", name, strings.Join(all, ", "))}
 	}
 
-	candidates, text := found, fmt.Sprintf("several members are called %q: specify one by ID: ", name)
-	if len(found) == 0 {
-		text = fmt.Sprintf("the cluster has no member %q; its members are ", name)
-		for i := range f.Members {
-			candidates = append(candidates, &f.Members[i])
+	withID := func(m *cluster.Member) string {
+		if m.Started {
+			return m.ID.String() + " (" + m.Label + ")"
 		}
+		return f.describeMember(m)
 	}
-
-	var list []string
-	for _, m := range candidates {
-		one := f.describeMember(m)
-		if len(found) > 0 && m.Started {
-			one = m.ID.String() + " (" + m.Label + ")"
-		}
-		list = append(list, one)
-	}
-
-	if len(found) == 0 {
-		return nil, noMemberError{errors.New(text + strings.Join(list, ", "))}
-	}
-	return nil, errors.New(text + strings.Join(list, ", "))
+	return nil, fmt.Errorf("several members are called %q: specify one by ID: %s", name, strings.Join(lists.Map(found, withID), ", "))
 }
 
 // noMemberError is returned by findMember if no member matches the name.

@@ -27,7 +27,8 @@ func (RepairNoSpace) Name() string { return "repair nospace" }
 
 // Plan implements Operation.
 func (r RepairNoSpace) Plan(f Facts) Plan {
-	p := r.plan(&f)
+	p := planWith(r, &f, r.fill)
+	p.KeyUsage = f.KeyUsage
 	if len(p.Refusals) == 0 {
 		return p
 	}
@@ -40,7 +41,7 @@ func (r RepairNoSpace) Plan(f Facts) Plan {
 	outage.Outage, watchers.IgnoreWatchers = true, true
 	both.Outage, both.IgnoreWatchers = true, true
 	for _, more := range []RepairNoSpace{outage, watchers, both} {
-		if len(more.plan(&f).Refusals) == 0 {
+		if len(planWith(more, &f, more.fill).Refusals) == 0 {
 			p.advise("To proceed anyway, run " + f.quotedCommand(more.arguments(&f)) + ". Over HTTP, the flags are allow_outage and ignore_watchers.")
 			break
 		}
@@ -48,15 +49,10 @@ func (r RepairNoSpace) Plan(f Facts) Plan {
 	return p
 }
 
-func (r RepairNoSpace) plan(f *Facts) Plan {
-	p := newPlan(r, f)
-	p.KeyUsage = f.KeyUsage
-	if len(p.Refusals) > 0 {
-		return p
-	}
+func (r RepairNoSpace) fill(p *Plan, f *Facts) error {
 	if !f.NoSpace() {
 		p.advise("The NOSPACE alarm is not active: there is nothing to repair.")
-		return p
+		return nil
 	}
 
 	survey := f.spaceSurvey()
@@ -66,7 +62,7 @@ func (r RepairNoSpace) plan(f *Facts) Plan {
 			p.advise("The alarm is still active, but its cause is gone.")
 		}
 	} else {
-		r.planFreeingSpace(&p, f)
+		r.planFreeingSpace(p, f)
 		p.Advice = append(p.Advice, f.predictProblems()...)
 	}
 	if err := checkQuotasKnown(survey); err != nil {
@@ -75,10 +71,10 @@ func (r RepairNoSpace) plan(f *Facts) Plan {
 	for _, m := range survey.Down {
 		p.advise(space.DownMemberWarning(m) + " Then repeat this command.")
 	}
-	f.adviseAgainstRefill(&p)
+	f.adviseAgainstRefill(p)
 
 	p.addStep(Disarm, nil, "disarm the NOSPACE alarm, if every database is well below its quota by then").repair = r
-	return p
+	return nil
 }
 
 // planFreeingSpace adds the steps that free space.
@@ -204,12 +200,7 @@ func (f *Facts) checkSpaceFreed(earlier *Facts) error {
 	return nil
 }
 
-// disarmNoSpace disarms every NOSPACE alarm, including those of removed members.
+// disarmNoSpace disarms every NOSPACE alarm.
 func disarmNoSpace(ctx context.Context, c clusterClient, f *Facts, _ *Step) error {
-	for _, a := range f.alarms(cluster.NoSpace) {
-		if err := c.disarm(ctx, a); err != nil {
-			return err
-		}
-	}
-	return nil
+	return f.changeAlarms(ctx, cluster.NoSpace, c.disarm)
 }

@@ -32,9 +32,7 @@ func tombstone(key, text string) string {
 
 // nearQuota reports whether a write might raise the NOSPACE alarm, according to the last observation.
 func (c *Cluster) nearQuota() bool {
-	c.mu.Lock()
-	f := c.lastFacts
-	c.mu.Unlock()
+	f := c.latestFacts()
 	return f.spaceSurvey().MayBeNearQuota()
 }
 

@@ -106,6 +106,16 @@ func newPlan(o Operation, f *Facts) Plan {
 	return p
 }
 
+// planWith returns the plan that fill completes, unless the state of the cluster rules out the operation. An error from
+// fill refuses the plan.
+func planWith(o Operation, f *Facts, fill func(*Plan, *Facts) error) Plan {
+	p := newPlan(o, f)
+	if len(p.Refusals) == 0 {
+		p.refuse(fill(&p, f))
+	}
+	return p
+}
+
 // refuse records a reason why the plan must not be executed. It does nothing if why is nil.
 func (p *Plan) refuse(why error) {
 	if why != nil {

@@ -21,66 +21,52 @@ type Replace struct {
 func (Replace) Name() string { return "replace member" }
 
 // Plan implements Operation.
-func (r Replace) Plan(f Facts) Plan {
-	p := newPlan(r, &f)
-	if len(p.Refusals) > 0 {
-		return p
-	}
+func (r Replace) Plan(f Facts) Plan { return planWith(r, &f, r.fill) }
 
+func (r Replace) fill(p *Plan, f *Facts) error {
 	r.By.Promote = true
 	old, err := f.findMember(r.Member)
 	if _, missing := errors.AsType[noMemberError](err); missing {
-		return r.planAfterRemoval(f, p, err)
+		return r.fillAfterRemoval(p, f, err)
 	}
 	if err != nil {
-		p.refuse(err)
-		return p
+		return err
 	}
 
 	gone := cluster.ID(0)
 	if unhealthyReason(old) != "" || old.Learner || f.dataDiffers() { // Remove the old member first, freeing its name and URLs.
 		gone = old.ID
-		f.planRemoval(&p, old)
+		if err := f.planRemoval(p, old); err != nil {
+			return err
+		}
 	} else {
-		f.warnOfUncompared(&p)
-	}
-	if len(p.Refusals) > 0 {
-		return p
+		f.warnOfUncompared(p)
 	}
 
-	advice, err := r.By.validate(&f, gone)
+	advice, err := r.By.validate(f, gone)
 	if err != nil {
 		p.Steps, p.Advice = []Step{}, []string{}
-		p.refuse(fmt.Errorf("%s cannot be replaced because %s would be unable to join: %w", f.describeMember(old), r.By.Member, err))
-		return p
+		return fmt.Errorf("%s cannot be replaced because %s would be unable to join: %w", f.describeMember(old), r.By.Member, err)
 	}
 
 	p.Advice = append(p.Advice, advice...)
-	r.By.addSteps(&p, &f, gone)
-	if gone != 0 {
-		return p
+	r.By.addSteps(p, f, gone)
+	if gone == 0 {
+		f.addRemovalSteps(p, old)
 	}
-
-	if old.ID == f.Leader.Leader {
-		p.addStep(MoveLeader, old, old.Label+" transfers leadership so that writes continue")
-	}
-	p.addStep(RemoveMember, old, "remove "+old.Label+" from the cluster")
-	return p
+	return nil
 }
 
-// planAfterRemoval plans the rest of a replacement whose old member is no longer in the member list. The name
+// fillAfterRemoval plans the rest of a replacement whose old member is no longer in the member list. The name
 // could simply be a typo, so the plan is allowed only during a CORRUPT alarm, and only if the alarm names the
 // old member or the new member reuses its name.
-func (r Replace) planAfterRemoval(f Facts, p Plan, missing error) Plan {
+func (r Replace) fillAfterRemoval(p *Plan, f *Facts, missing error) error {
 	named := slices.ContainsFunc(f.alarms(cluster.Corrupt), func(a cluster.Alarm) bool { return a.Member.String() == r.Member })
 	if meant := named || f.hasCorruptAlarm() && r.Member == r.By.Member; !meant {
-		p.refuse(missing)
 		p.advise("If it was already removed, add the new member with " + f.memberCommand("add", r.By.Member, peerURLsFlag(r.By.PeerURLs), "--promote") + ".")
-		return p
+		return missing
 	}
 
-	rest := r.By.Plan(f)
-	rest.Operation = p.Operation
-	rest.LeftOut = append(rest.LeftOut, LeftOut{Member: cluster.SafeLabel(r.Member), Why: "it is no longer in the member list"})
-	return rest
+	p.LeftOut = append(p.LeftOut, LeftOut{Member: cluster.SafeLabel(r.Member), Why: "it is no longer in the member list"})
+	return r.By.fill(p, f)
 }

@@ -51,6 +51,14 @@ func (r *Request) Parse(defaults config.Defragment) (Operation, error) {
 		return nil, errors.New("keep_revisions and min_gain_bytes must not be negative, and min_quota_share must be between 0 and 1")
 	}
 
+	switch {
+	case !slices.Contains(Requests, r.Operation):
+		return nil, fmt.Errorf("operation: %q is not one of %s", r.Operation, strings.Join(Requests, ", "))
+	case r.Membership() && r.Operation != "add_member" && len(r.Members) != 1:
+		return nil, errors.New("members: specify exactly one member")
+	}
+
+	added := AddToCluster{Member: r.Name, PeerURLs: r.PeerURLs}
 	switch r.Operation {
 	case "defragment":
 		return Defragment{Defragment: defaults, Members: r.Members, Outage: r.Outage}, nil
@@ -58,21 +66,8 @@ func (r *Request) Parse(defaults config.Defragment) (Operation, error) {
 		return CompactHistory{Keep: keep, IgnoreWatchers: r.IgnoreWatchers}, nil
 	case "repair_nospace":
 		return RepairNoSpace{Keep: keep, Outage: r.Outage, IgnoreWatchers: r.IgnoreWatchers}, nil
-	}
-	return r.parseMembershipChange()
-}
-
-func (r *Request) parseMembershipChange() (Operation, error) {
-	added := AddToCluster{Member: r.Name, PeerURLs: r.PeerURLs}
-	switch {
-	case r.Operation == "add_member":
+	case "add_member":
 		return added, nil
-	case !slices.Contains(Requests, r.Operation):
-		return nil, fmt.Errorf("operation: %q is not one of %s", r.Operation, strings.Join(Requests, ", "))
-	case len(r.Members) != 1:
-		return nil, errors.New("members: specify exactly one member")
-	}
-	switch r.Operation {
 	case "promote_member":
 		return Promote{r.Members[0]}, nil
 	case "remove_member":

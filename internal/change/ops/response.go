@@ -41,9 +41,7 @@ func HasResponse(o Operation) bool {
 // been lost, and does not exist if no request was needed. An extra request could fail even though the change
 // succeeded.
 func (c *Cluster) Response(o Operation, p Plan, result *Result) *Response {
-	c.mu.Lock()
-	f := c.lastFacts
-	c.mu.Unlock()
+	f := c.latestFacts()
 
 	term := f.Term.Or(0) // In etcd's protobuf messages, 0 means unset.
 	header := &pb.ResponseHeader{ClusterId: uint64(f.MainCluster), MemberId: uint64(f.Leader.Leader), RaftTerm: term}

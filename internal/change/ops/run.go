@@ -94,7 +94,7 @@ func (r *runner) run(ctx context.Context, o Operation, p Plan) (Result, error) {
 	var err error
 	r.before, err = r.client.observe(ctx)
 	if err == nil {
-		err = r.runAndVerify(ctx, o, p)
+		err = r.runAndVerify(ctx, p)
 	}
 
 	r.result.Took = time.Since(r.result.Started).Seconds()
@@ -131,15 +131,15 @@ func (r *runner) notify() {
 }
 
 // runAndVerify carries out the plan under the lock, and then verifies that the cluster is no worse.
-func (r *runner) runAndVerify(ctx context.Context, o Operation, p Plan) error {
-	err := r.runLocked(ctx, o, p)
+func (r *runner) runAndVerify(ctx context.Context, p Plan) error {
+	err := r.runLocked(ctx, r.operation, p)
 	if err != nil {
 		err = r.wrapWithProgress(ctx, p, err)
 	}
 
 	succeeded := err == nil
 	err = r.verify(ctx, r.lock, err)
-	if remedy, ok := o.(Remedy); ok && succeeded && err != nil {
+	if remedy, ok := r.operation.(Remedy); ok && succeeded && err != nil {
 		retractErr := remedy.retractSuccess(context.WithoutCancel(ctx), r.client, r.result.Started, err)
 		return errors.Join(err, retractErr)
 	}
@@ -197,10 +197,9 @@ func (r *runner) runPlan(ctx context.Context, p Plan) error {
 func (r *runner) runSteps(ctx context.Context, p Plan) error {
 	var added Step // the completed AddLearner step, which gives later steps the new member's ID
 	for i, s := range p.Steps {
-		if i > 0 && p.Steps[i-1].Action == Defrag && s.Action != Disarm {
-			if !background.Sleep(ctx, p.pause) {
-				return ctx.Err()
-			}
+		pauses := i > 0 && p.Steps[i-1].Action == Defrag && s.Action != Disarm
+		if pauses && !background.Sleep(ctx, p.pause) {
+			return ctx.Err()
 		}
 
 		if s.member == 0 && s.Member == added.Member {

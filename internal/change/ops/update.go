@@ -19,25 +19,17 @@ type UpdatePeerURLs struct {
 func (UpdatePeerURLs) Name() string { return "update member" }
 
 // Plan implements Operation.
-func (u UpdatePeerURLs) Plan(f Facts) Plan {
-	p := newPlan(u, &f)
-	if len(p.Refusals) > 0 {
-		return p
-	}
+func (u UpdatePeerURLs) Plan(f Facts) Plan { return planWith(u, &f, u.fill) }
 
+func (u UpdatePeerURLs) fill(p *Plan, f *Facts) error {
 	m, err := f.findMember(u.Member)
 	if err != nil {
-		p.refuse(err)
-		return p
+		return err
 	}
 
 	advice, err := f.checkNewPeerURLs(u.PeerURLs, m.ID)
-	if err == nil {
-		err = f.checkPeerURLUpdate(m, u.PeerURLs)
-	}
-	p.refuse(err)
-	if len(p.Refusals) > 0 || f.hasPeerURLs(m.ID, u.PeerURLs) {
-		return p
+	if err := cmp.Or(err, f.checkPeerURLUpdate(m, u.PeerURLs)); err != nil || f.hasPeerURLs(m.ID, u.PeerURLs) {
+		return err
 	}
 
 	p.Advice = append(p.Advice, advice...)
@@ -47,7 +39,7 @@ func (u UpdatePeerURLs) Plan(f Facts) Plan {
 	if f.voterCount() == 2 && !m.Learner {
 		p.advise("If the other member cannot reach it there, the cluster loses its quorum.")
 	}
-	return p
+	return nil
 }
 
 // checkPeerURLUpdate returns an error if the update would break a learner, or if the quorum would be lost should a

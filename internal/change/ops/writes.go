@@ -100,13 +100,8 @@ func (f *Facts) memberToWatch() (cluster.ID, error) {
 		return 0, f.checkOperable()
 	}
 
-	candidates := slices.Concat(f.healthyVoters(f.Leader.Leader), f.healthyVoters())
-	for i := range f.Members {
-		if m := &f.Members[i]; !m.Learner && cluster.IsTrue(m.Up) {
-			candidates = append(candidates, m)
-		}
-	}
-	for _, m := range candidates {
+	responding := f.membersWhere(func(m *cluster.Member) bool { return !m.Learner && cluster.IsTrue(m.Up) })
+	for _, m := range append(f.withLeaderLast(f.healthyVoters()), responding...) {
 		if f.Endpoints[m.ID] != "" {
 			return m.ID, nil
 		}
