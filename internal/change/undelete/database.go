@@ -78,7 +78,7 @@ type Version struct {
 	Lease    int64 // 0 for none
 	Deleted  bool  // true for a tombstone
 
-	subRevision int32 // the position within the transaction (sub-revision)
+	subRevision uint32 // the position within the transaction (sub-revision)
 }
 
 // Key is a key with its versions, oldest first and at most one per revision. Versions is empty if the key is
@@ -109,13 +109,7 @@ func (k Key) CreationAfter(revision int64) int64 {
 }
 
 // Latest returns the last version, and whether the key exists.
-func (k Key) Latest() (v Version, exists bool) {
-	if len(k.Versions) == 0 {
-		return Version{}, false
-	}
-	v = k.Versions[len(k.Versions)-1]
-	return v, !v.Deleted
-}
+func (k Key) Latest() (v Version, exists bool) { return k.At(math.MaxInt64) }
 
 // Exists reports whether the key exists at the latest revision.
 func (k Key) Exists() bool {
@@ -137,6 +131,8 @@ func (k Key) lastDeletionIn(s Span) int64 {
 
 // Keys is a list of keys sorted by name.
 type Keys []Key
+
+func (keys Keys) names() []string { return lists.Map(keys, func(k Key) string { return k.Name }) }
 
 // Find returns the named key. If the key is not in the list, the result has no versions.
 func (keys Keys) Find(name string) Key {
@@ -169,7 +165,7 @@ func (d *Database) scan(ctx context.Context, selects func(key []byte) bool) (Key
 			index[keys[i].Name] = i
 		}
 		keys[i].Versions = append(keys[i].Versions, Version{
-			StoredValue: d.reader.Locate(r), Revision: r.Revision, Created: r.CreateRevision, Lease: r.Lease, Deleted: r.Deleted, subRevision: int32(r.SubRevision),
+			StoredValue: d.reader.Locate(r), Revision: r.Revision, Created: r.CreateRevision, Lease: r.Lease, Deleted: r.Deleted, subRevision: r.SubRevision,
 		})
 		return ctx.Err()
 	})

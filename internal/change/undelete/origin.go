@@ -62,7 +62,7 @@ func findDivergence(ctx context.Context, live, saved *Database) (text string, er
 	sample := map[place]uint32{}
 	err = live.reader.Revisions(func(r census.Revision) error {
 		if r.Revision <= saved.Revision && len(sample) < maxComparedChanges {
-			sample[place{r.Revision, r.SubRevision}] = checksum(r)
+			sample[place{r.Revision, int64(r.SubRevision)}] = checksum(r)
 		}
 		return ctx.Err()
 	})
@@ -71,7 +71,7 @@ func findDivergence(ctx context.Context, live, saved *Database) (text string, er
 	}
 
 	err = saved.reader.Revisions(func(r census.Revision) error {
-		if sum, ok := sample[place{r.Revision, r.SubRevision}]; ok && text == "" && sum != checksum(r) {
+		if sum, ok := sample[place{r.Revision, int64(r.SubRevision)}]; ok && text == "" && sum != checksum(r) {
 			text = fmt.Sprintf("its revision %d differs from that of the cluster", r.Revision)
 		}
 		return ctx.Err()

@@ -7,12 +7,13 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/wire"
 )
 
 // counter accumulates a census while the entries of a database are read.
 type counter struct {
-	*keyIndex
+	keyIndex
 
 	leases         map[int64]lease
 	revision       int64
@@ -34,32 +35,32 @@ func (c *counter) countRevision(_ uint32, revision, entry []byte) error {
 	if err != nil {
 		return err
 	}
-	c.revision = max(c.revision, w.revision)
+	c.revision = max(c.revision, w.Revision)
 	c.pageEstimate.add(w.size)
 	if !w.hasKey() {
 		return nil
 	}
 
-	k := c.getOrAdd(w.key)
+	k := c.getOrAdd(w.Key)
 	k.revisions++
 	d := &c.directories[k.directoryIndex]
 	d.OldRevisions++ // Count every revision as old; each key's latest one is subtracted at the end.
 	d.OldBytes += w.size
 
-	o := kubernetes.Parse(w.value)
-	if kubernetes.WroteValue(w.key, o) {
+	o := kubernetes.Parse(w.Value)
+	if kubernetes.WroteValue(w.Key, o) {
 		c.hasKubernetes = true
-		d.recordType(o, w.key)
+		d.recordType(o, w.Key)
 	}
 
 	if w.before(k.revision, k.subRevision) {
 		return nil
 	}
-	k.revision, k.subRevision, k.lease, k.size = w.revision, w.subRevision, w.lease, uint32(w.size)
-	if w.deleted {
+	k.revision, k.subRevision, k.lease, k.size = w.Revision, w.SubRevision, w.Lease, uint32(w.size)
+	if w.Deleted {
 		k.size = 0
 	}
-	k.overheadBytes = uint8(min(w.size-int64(len(w.key)+len(w.value)), math.MaxUint8))
+	k.overheadBytes = uint8(min(w.size-int64(len(w.Key)+len(w.Value)), math.MaxUint8))
 	k.version = uint32(min(w.version, math.MaxUint32))
 	k.managedBytes, k.encrypted, k.lastOccurred = uint32(o.ManagedFieldsSize), o.Encrypted, uint32(o.Last)
 	c.newestCreation = max(c.newestCreation, o.Created)
@@ -92,10 +93,9 @@ func (c *counter) census(d *database) *Census {
 		}
 	}
 
-	r := &Census{Format: censusFormat, Revision: c.revision}
+	r := &Census{Format: censusFormat, Revision: c.revision, Truncated: c.truncated}
 	for i := range c.directories {
 		r.add(c.directories[i].Size)
-		r.Truncated = r.Truncated || c.directories[i].merged
 	}
 	r.Database = Database{
 		Total: d.pageCount * d.pageSize, Free: (d.pageCount - d.usedPages) * d.pageSize,
@@ -156,12 +156,10 @@ func (c *counter) topKeysBy(rank func(*key) (first, second uint32)) []Key {
 		found = found[:min(len(found), maxTopKeys)]
 	}
 
-	keys := make([]Key, len(found))
-	for i, k := range found {
+	return lists.MapNonNil(found, func(k *key) Key {
 		name := c.directories[k.directoryIndex].path + k.name
-		keys[i] = Key{Key: name, Bytes: int64(k.size), Revisions: int64(k.revisions), Writes: int64(k.version)}
-	}
-	return keys
+		return Key{Key: name, Bytes: int64(k.size), Revisions: int64(k.revisions), Writes: int64(k.version)}
+	})
 }
 
 // pageEstimator estimates how many pages the entries need after a defragmentation. etcd fills pages to 90 %, but

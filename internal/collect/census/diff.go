@@ -168,7 +168,7 @@ func (d *Differ) Diff(prefix string, listKeys bool) *Diff {
 		}
 
 		buffer = append(buffer[:0], name...)
-		at := d.directoryIndex.directory(buffer)
+		at := d.directory(buffer)
 		if byDirectory[at] == nil {
 			byDirectory[at] = &Changes{}
 		}
@@ -183,7 +183,7 @@ func (d *Differ) Diff(prefix string, listKeys bool) *Diff {
 		}
 	}
 
-	r.groupChanges(d.directoryIndex.directories, byDirectory)
+	r.groupChanges(d.directories, byDirectory)
 	if prefix != "" && r.Old.Keys+r.New.Keys == 0 {
 		r.warn("neither backup has a key with the prefix %s", quoteIfNeeded(prefix))
 	}

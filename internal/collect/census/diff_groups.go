@@ -54,12 +54,7 @@ func (m changesByName) groups() []GroupDiff {
 // does. changes is keyed by index in directories.
 func (r *Diff) groupChanges(directories []directory, changes map[uint32]*Changes) {
 	l := layoutOf(directories)
-	objectGroups := map[string]string{} // API group by resource prefix
-	for i := range directories {
-		if d := &directories[i]; d.group != "" {
-			objectGroups[l.locate(d.path).prefix] = d.group
-		}
-	}
+	objectGroups := l.objectGroups(directories)
 
 	planes, others := changesByName{}, changesByName{}
 	resources, namespaces := map[string]changesByName{}, map[string]changesByName{} // by control plane
@@ -82,10 +77,9 @@ func (r *Diff) groupChanges(directories []directory, changes map[uint32]*Changes
 		}
 	}
 
-	r.ControlPlanes = make([]ControlPlaneDiff, 0, len(planes))
-	for _, name := range planes.names() {
-		r.ControlPlanes = append(r.ControlPlanes, ControlPlaneDiff{GroupDiff: planes.group(name), Resources: resources[name].groups(), Namespaces: namespaces[name].groups()})
-	}
+	r.ControlPlanes = lists.MapNonNil(planes.names(), func(name string) ControlPlaneDiff {
+		return ControlPlaneDiff{GroupDiff: planes.group(name), Resources: resources[name].groups(), Namespaces: namespaces[name].groups()}
+	})
 	r.Prefixes = others.byPrefix().groups()
 	if merged {
 		r.warn("the keys span more than %d directories: "+

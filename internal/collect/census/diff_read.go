@@ -5,7 +5,6 @@ import (
 	"hash/maphash"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/kubernetes"
-	"github.com/etcd-monitor/etcd-monitor/internal/base/wire"
 )
 
 // Differ compares two backups. It reads them one after the other, so only one has to be on disk at a time. It
@@ -14,7 +13,7 @@ type Differ struct {
 	backups []DiffBackup
 	states  map[string]*keyStates
 	// directoryIndex indexes the key directories of both backups together, so that a key is grouped the same way in each.
-	directoryIndex *keyIndex
+	directoryIndex
 	// seed is random, so that hash collisions cannot be crafted.
 	seed maphash.Seed
 }
@@ -37,7 +36,7 @@ func (s *keyState) exists() bool { return s.size > 0 }
 
 // NewDiffer returns a Differ. Call Read with the old backup, then with the new one, and then Diff.
 func NewDiffer() *Differ {
-	return &Differ{states: map[string]*keyStates{}, directoryIndex: newKeyIndex(), seed: maphash.MakeSeed()}
+	return &Differ{states: map[string]*keyStates{}, directoryIndex: newDirectoryIndex(), seed: maphash.MakeSeed()}
 }
 
 // Read reads one backup's database from file, which must be a plain, unpacked database. b supplies the
@@ -57,8 +56,8 @@ func (d *Differ) Read(ctx context.Context, file string, b DiffBackup) error {
 		if err != nil {
 			return err
 		}
-		b.Revision = max(b.Revision, w.revision)
-		d.recordWrite(w, int64(wire.Find(entry, 2).Integer))
+		b.Revision = max(b.Revision, w.Revision)
+		d.recordWrite(w)
 		return ctx.Err()
 	})
 	if err != nil {
@@ -71,33 +70,33 @@ func (d *Differ) Read(ctx context.Context, file string, b DiffBackup) error {
 
 // recordWrite records a write from the backup that is being read, unless a later write to that key has already been
 // seen. Writes can arrive in any order.
-func (d *Differ) recordWrite(w write, created int64) {
+func (d *Differ) recordWrite(w Revision) {
 	if !w.hasKey() {
 		return
 	}
 
-	o := kubernetes.Parse(w.value)
-	if kubernetes.WroteValue(w.key, o) {
-		at := d.directoryIndex.directory(w.key)
-		d.directoryIndex.directories[at].recordType(o, w.key)
+	o := kubernetes.Parse(w.Value)
+	if kubernetes.WroteValue(w.Key, o) {
+		at := d.directory(w.Key)
+		d.directories[at].recordType(o, w.Key)
 		if o.Encrypted {
-			d.directoryIndex.directories[at].Encrypted++
+			d.directories[at].Encrypted++
 		}
 	}
 
-	k := d.states[string(w.key)]
+	k := d.states[string(w.Key)]
 	if k == nil {
 		k = &keyStates{}
-		d.states[string(w.key)] = k
+		d.states[string(w.Key)] = k
 	}
 	s := &k[len(d.backups)]
 	if w.before(s.revision, s.subRevision) {
 		return
 	}
 
-	*s = keyState{revision: w.revision, subRevision: w.subRevision}
-	if !w.deleted {
-		s.createRevision, s.lease, s.encrypted = created, w.lease, o.Encrypted
-		s.valueHash, s.size = maphash.Bytes(d.seed, w.value), uint32(len(w.key)+len(w.value))
+	*s = keyState{revision: w.Revision, subRevision: w.SubRevision}
+	if !w.Deleted {
+		s.createRevision, s.lease, s.encrypted = w.CreateRevision, w.Lease, o.Encrypted
+		s.valueHash, s.size = maphash.Bytes(d.seed, w.Value), uint32(len(w.Key)+len(w.Value))
 	}
 }

@@ -10,20 +10,23 @@ import (
 // maxDirectories limits memory use. Beyond it, keys in new directories are counted under a shorter prefix.
 const maxDirectories = 1 << 18
 
-// directoryLimit returns the number of directories at which path can no longer be added. Shorter prefixes have
-// more spare room, so that a flood of directories is counted under its own prefix and not under the root.
-func directoryLimit(path []byte) int {
-	const levels, sparePerLevel = 5, 1024
-	return maxDirectories + sparePerLevel*(levels-bytes.Count(path, []byte("/")))
-}
-
 // keyIndex indexes every key in the database, with details of its latest revision. It stores neither values nor
 // older revisions.
 type keyIndex struct {
-	keys        []key
-	byName      map[string]uint32 // each key's index in keys
+	directoryIndex
+
+	keys   []key
+	byName map[string]uint32 // each key's index in keys
+}
+
+// directoryIndex numbers the directories of keys, in bounded memory.
+type directoryIndex struct {
 	directories []directory
 	byPath      map[string]uint32
+	// Beyond limit, only short paths are added. Each level further up has spare room for that many more, so that a
+	// flood of directories is counted under its own prefix and not under the root.
+	limit, spare int
+	truncated    bool // the limit was exceeded
 }
 
 type key struct {
@@ -44,7 +47,7 @@ type key struct {
 // directory holds the totals for the keys that are identical up to their last slash.
 type directory struct {
 	path string
-	// merged is true if keys from subdirectories are counted here too, because maxDirectories was reached.
+	// merged is true if keys from subdirectories are counted here too, because the index was full.
 	merged bool
 	Size
 	// The API group and kind of the directory's Kubernetes objects, if it has any.
@@ -52,10 +55,15 @@ type directory struct {
 	namespaced  bool
 }
 
-func newKeyIndex() *keyIndex {
-	k := &keyIndex{byName: map[string]uint32{}, byPath: map[string]uint32{}}
-	k.directory(nil)
-	return k
+// newDirectoryIndex returns an index for a whole database. It begins with the root.
+func newDirectoryIndex() directoryIndex {
+	x := directoryIndex{byPath: map[string]uint32{}, limit: maxDirectories, spare: 1024}
+	x.directory(nil)
+	return x
+}
+
+func newKeyIndex() keyIndex {
+	return keyIndex{directoryIndex: newDirectoryIndex(), byName: map[string]uint32{}}
 }
 
 // getOrAdd returns the entry for the named key, and creates it if necessary.
@@ -71,30 +79,34 @@ func (k *keyIndex) getOrAdd(name []byte) *key {
 }
 
 // directory returns the index of a key's directory. It adds the directory if it is new and there is room.
-func (k *keyIndex) directory(name []byte) uint32 {
-	path := name[:bytes.LastIndexByte(name, '/')+1]
-	if at, ok := k.byPath[string(path)]; ok {
+func (x *directoryIndex) directory(name []byte) uint32 {
+	own := name[:bytes.LastIndexByte(name, '/')+1]
+	if at, ok := x.byPath[string(own)]; ok {
 		return at
 	}
-	if len(k.directories) < maxDirectories {
-		return k.addDirectory(directory{path: string(path)})
+
+	x.truncated = x.truncated || len(x.directories) >= x.limit
+	path := own
+	at, exists := uint32(0), false
+	for !exists && !x.hasRoomFor(path) {
+		path = path[:bytes.LastIndexByte(path[:len(path)-1], '/')+1]
+		at, exists = x.byPath[string(path)]
 	}
 
-	for len(k.directories) >= directoryLimit(path) {
-		path = path[:bytes.LastIndexByte(path[:len(path)-1], '/')+1]
-		if at, ok := k.byPath[string(path)]; ok {
-			k.directories[at].merged = true
-			return at
-		}
+	if !exists {
+		at = uint32(len(x.directories))
+		x.directories = append(x.directories, directory{path: string(path)})
+		x.byPath[x.directories[at].path] = at
 	}
-	return k.addDirectory(directory{path: string(path), merged: true})
+	if len(path) < len(own) {
+		x.directories[at].merged = true
+	}
+	return at
 }
 
-func (k *keyIndex) addDirectory(d directory) uint32 {
-	at := uint32(len(k.directories))
-	k.directories = append(k.directories, d)
-	k.byPath[d.path] = at
-	return at
+func (x *directoryIndex) hasRoomFor(path []byte) bool {
+	const levels = 5
+	return len(path) == 0 || len(x.directories) < x.limit+x.spare*max(levels-bytes.Count(path, []byte("/")), 0)
 }
 
 // recordType records the type of the Kubernetes objects in a directory. It ignores an object that does not

@@ -84,12 +84,7 @@ func (c *counter) kubernetes() *Kubernetes {
 	}
 
 	l := layoutOf(c.directories)
-	objectGroups := map[string]string{} // API group by resource prefix
-	for i := range c.directories {
-		if d := &c.directories[i]; d.group != "" {
-			objectGroups[l.locate(d.path).prefix] = d.group
-		}
-	}
+	objectGroups := l.objectGroups(c.directories)
 
 	all, planes, groups := newPlaneTally(), map[string]*planeTally{}, map[string]*Group{}
 	events, secrets := map[uint32]*planeTally{}, map[uint32]*planeTally{} // by directory

@@ -192,3 +192,14 @@ func (p keyLocation) resource(objectGroup string) kubernetes.Resource {
 	}
 	return kubernetes.Resource{Name: p.directory, Group: cmp.Or(p.group, objectGroup)}
 }
+
+// objectGroups returns the API group that was found in the objects of each resource, by its key prefix.
+func (l keyLayout) objectGroups(directories []directory) map[string]string {
+	groups := map[string]string{}
+	for i := range directories {
+		if d := &directories[i]; d.group != "" {
+			groups[l.locate(d.path).prefix] = d.group
+		}
+	}
+	return groups
+}

@@ -32,15 +32,13 @@ type LiveCounter struct {
 	pageEstimate    pageEstimator
 	hotKeys         hotKeys
 
-	directories []directory
-	traffic     []Traffic // parallel to directories
-	byPath      map[string]int
-	writers     map[directoryWriter]Traffic
-	truncated   bool
+	directoryIndex           // also counts as truncated if there are too many writers
+	traffic        []Traffic // parallel to directories
+	writers        map[directoryWriter]Traffic
 }
 
 type directoryWriter struct {
-	directory int
+	directory uint32
 	name      string
 }
 
@@ -48,7 +46,7 @@ type directoryWriter struct {
 func NewLiveCounter() *LiveCounter {
 	return &LiveCounter{
 		pageEstimate: pageEstimator{pageSize: defaultPageSize}, hotKeys: hotKeys{byName: map[string]*HotKey{}},
-		byPath: map[string]int{}, writers: map[directoryWriter]Traffic{},
+		byPath: map[string]uint32{}, limit: maxLiveDirectories, spare: maxLiveDirectories / 8, writers: map[directoryWriter]Traffic{},
 	}
 }
 
@@ -75,7 +73,7 @@ func (c *LiveCounter) Count(key, value []byte, size int, deleted bool) {
 
 // recordObject records an object's type and whether it is encrypted, from which the Kubernetes key layout is
 // inferred.
-func (c *LiveCounter) recordObject(at int, key []byte, o kubernetes.Object) {
+func (c *LiveCounter) recordObject(at uint32, key []byte, o kubernetes.Object) {
 	d := &c.directories[at]
 	if o.Encrypted {
 		c.encryptedWrites++
@@ -105,30 +103,12 @@ func (c *LiveCounter) countWriter(w directoryWriter, change Traffic) {
 	c.writers[w] = sum
 }
 
-// directory returns the index of a key's directory, and adds the directory if it is new. Once
-// maxLiveDirectories is reached, the key is counted under an ancestor directory instead. Shallow directories
-// may exceed that limit by a margin, so that a new Kubernetes resource still gets its own entry.
-func (c *LiveCounter) directory(key []byte) int {
-	path := key[:bytes.LastIndexByte(key[:min(len(key), maxNameLength)], '/')+1]
-	room := maxLiveDirectories
-	for slashes := 4; ; slashes-- {
-		if at, ok := c.byPath[string(path)]; ok {
-			return at
-		}
-		if len(c.directories) < room || len(path) == 0 {
-			break
-		}
-
-		c.truncated = true
-		room += maxLiveDirectories / 8
-		for n := bytes.Count(path, []byte("/")); n > slashes; n-- {
-			path = path[:bytes.LastIndexByte(path[:len(path)-1], '/')+1]
-		}
+// directory returns the index of a key's directory, and makes room for its traffic.
+func (c *LiveCounter) directory(key []byte) uint32 {
+	at := c.directoryIndex.directory(key[:min(len(key), maxNameLength)])
+	if int(at) == len(c.traffic) {
+		c.traffic = append(c.traffic, Traffic{})
 	}
-
-	at := len(c.directories)
-	c.directories, c.traffic = append(c.directories, directory{path: string(path)}), append(c.traffic, Traffic{})
-	c.byPath[c.directories[at].path] = at
 	return at
 }
 
@@ -186,7 +166,7 @@ type resourceTally struct {
 // keyed by path.
 func (c *LiveCounter) resources(seconds float64) (groups []LiveGroup, others map[string]Traffic) {
 	l := layoutOf(c.directories)
-	byPrefix, byDirectory := map[string]*resourceTally{}, map[int]*resourceTally{}
+	byPrefix, byDirectory := map[string]*resourceTally{}, map[uint32]*resourceTally{}
 	others = map[string]Traffic{}
 	for i := range c.directories {
 		d := &c.directories[i]
@@ -203,7 +183,7 @@ func (c *LiveCounter) resources(seconds float64) (groups []LiveGroup, others map
 		r.add(c.traffic[i])
 		r.namespaces[p.namespace] += c.traffic[i].changes()
 		r.objectGroup = cmp.Or(r.objectGroup, d.group)
-		byDirectory[i] = r
+		byDirectory[uint32(i)] = r
 	}
 	for w, t := range c.writers {
 		if r := byDirectory[w.directory]; r != nil {

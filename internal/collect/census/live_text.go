@@ -25,7 +25,7 @@ func (l *Live) WriteText(w io.Writer) error {
 			l.Seconds, quoteIfNeeded(l.Member), l.To)
 	} else {
 		t.line("%s and %s with %s in %.1f s on %s, after revision %d up to %d",
-			display.Count(int(l.Writes), "write"), display.Count(int(l.Deletions), "deletion"), display.Size(l.Bytes), l.Seconds, quoteIfNeeded(l.Member), l.From, l.To)
+			display.Count(l.Writes, "write"), display.Count(l.Deletions, "deletion"), display.Size(l.Bytes), l.Seconds, quoteIfNeeded(l.Member), l.From, l.To)
 		t.writeLiveGroups(l)
 		t.writeWriterTable(l.Writers)
 		t.writeHotKeys("KEY WITH MOST BYTES", l.MostBytes)
@@ -120,7 +120,7 @@ func (l *Live) notes() (notes []string) {
 			"A write that only removes fields is attributed to an earlier writer. Deletions are not attributed.")
 	}
 	if l.Encrypted > 0 {
-		notes = append(notes, fmt.Sprintf("The writer of %s is unknown, because of encryption.", display.Count(int(l.Encrypted), "value")))
+		notes = append(notes, fmt.Sprintf("The writer of %s is unknown, because of encryption.", display.Count(l.Encrypted, "value")))
 	}
 	if l.KeysEstimated {
 		notes = append(notes, fmt.Sprintf("More than %d keys changed, so the per-key figures are estimates: "+

@@ -57,19 +57,13 @@ func MetricNames() []string {
 func (c *Census) Metrics() prometheus.Gatherer {
 	r := prometheus.NewRegistry()
 	for _, m := range metrics {
-		var labels []string
-		if m.label != "" {
-			labels = []string{m.label}
-		}
-		gauge := prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: m.name, Help: m.help}, labels)
-		for value, v := range m.values(c) {
-			if m.label == "" {
-				gauge.WithLabelValues().Set(v)
-			} else {
-				gauge.WithLabelValues(value).Set(v)
+		for labelValue, v := range m.values(c) {
+			options := prometheus.GaugeOpts{Name: m.name, Help: m.help}
+			if m.label != "" {
+				options.ConstLabels = prometheus.Labels{m.label: labelValue}
 			}
+			r.MustRegister(prometheus.NewGaugeFunc(options, func() float64 { return v }))
 		}
-		r.MustRegister(gauge)
 	}
 	return r
 }

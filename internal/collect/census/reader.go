@@ -55,17 +55,6 @@ func (r *Reader) open() error {
 // Close closes the file. A [StoredValue] cannot be read afterwards.
 func (r *Reader) Close() error { return r.file.Close() }
 
-// Revision is one change of a key. Its slices are only valid during the call that receives it.
-type Revision struct {
-	Revision       int64
-	SubRevision    int64 // sub-revision within the transaction
-	CreateRevision int64 // the revision that created the key; 0 for a deletion
-	Lease          int64
-	Deleted        bool
-	Key            []byte
-	Value          []byte
-}
-
 // Revisions calls visit for every stored revision, in file order, and stops at the first error.
 func (r *Reader) Revisions(visit func(Revision) error) error {
 	return r.database.forEachElement(r.buckets["key"], func(_ uint32, revision, entry []byte) error {
@@ -73,10 +62,7 @@ func (r *Reader) Revisions(visit func(Revision) error) error {
 		if err != nil || !w.hasKey() {
 			return err
 		}
-		return visit(Revision{
-			Revision: w.revision, SubRevision: int64(w.subRevision), CreateRevision: int64(wire.Find(entry, 2).Integer),
-			Lease: w.lease, Deleted: w.deleted, Key: w.key, Value: w.value,
-		})
+		return visit(w)
 	})
 }
 

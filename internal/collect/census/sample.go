@@ -14,10 +14,10 @@ const minEntriesToExtrapolate = 50
 // Sample estimates a census of the current keys from a subset of them, which must be added in key order. It
 // stores no values.
 type Sample struct {
-	counter *LiveCounter     // tracks the directories and groups them
-	sums    map[int]Estimate // estimated totals, keyed by directory index
-	stems   map[int]string   // each directory's first key name, up to its first digit
-	mixed   map[int]bool     // directories that may hold several kinds of key; see Estimate.Mixed
+	counter *LiveCounter        // tracks the directories and groups them
+	sums    map[uint32]Estimate // estimated totals, keyed by directory index
+	stems   map[uint32]string   // each directory's first key name, up to its first digit
+	mixed   map[uint32]bool     // directories that may hold several kinds of key; see Estimate.Mixed
 	lastKey string
 	// runs holds the key ranges that contain the last key added, one per path segment. For "jobs/run-17",
 	// they are the prefixes "j" and "jobs/r". Skipping such a range, and not a whole directory, leaves
@@ -52,7 +52,7 @@ func (e *Estimate) add(o Estimate) {
 
 // NewSample returns an empty Sample.
 func NewSample() *Sample {
-	return &Sample{counter: NewLiveCounter(), sums: map[int]Estimate{}, stems: map[int]string{}, mixed: map[int]bool{}}
+	return &Sample{counter: NewLiveCounter(), sums: map[uint32]Estimate{}, stems: map[uint32]string{}, mixed: map[uint32]bool{}}
 }
 
 // Add adds the next key. version is the number of times that the key has been written.
@@ -83,7 +83,7 @@ func (s *Sample) Add(name, value []byte, version int64) {
 
 // noteStem marks a directory as mixed if key has a different stem from the directory's first key. A stem is a
 // name up to its first digit, such as "run-" for "run-17".
-func (s *Sample) noteStem(directory int, key string) {
+func (s *Sample) noteStem(directory uint32, key string) {
 	stem := key[len(s.counter.directories[directory].path):min(len(key), maxNameLength)]
 	if digit := strings.IndexAny(stem, "0123456789"); digit >= 0 {
 		stem = stem[:digit]
@@ -97,7 +97,7 @@ func (s *Sample) noteStem(directory int, key string) {
 }
 
 // count adds e to the totals of the key's directory, and returns the directory's index.
-func (s *Sample) count(key string, e Estimate) int {
+func (s *Sample) count(key string, e Estimate) uint32 {
 	at := s.counter.directory([]byte(key))
 	traffic := Traffic{Writes: e.Writes, Bytes: e.Bytes}
 	s.counter.total.add(traffic)
@@ -157,8 +157,8 @@ func (s *Sample) sumUnder(prefix string) Estimate {
 	sum := Estimate{Prefix: prefix}
 	for i := range s.counter.directories {
 		if path := s.counter.directories[i].path; strings.HasPrefix(path, prefix) {
-			sum.add(s.sums[i])
-			sum.Mixed = sum.Mixed || s.mixed[i] || path != prefix
+			sum.add(s.sums[uint32(i)])
+			sum.Mixed = sum.Mixed || s.mixed[uint32(i)] || path != prefix
 		}
 	}
 	return sum
@@ -200,7 +200,7 @@ func (s *Sample) sumOutside(list []Estimate) Estimate {
 	for i := range s.counter.directories {
 		contains := func(e Estimate) bool { return strings.HasPrefix(s.counter.directories[i].path, e.Prefix) }
 		if !slices.ContainsFunc(list, contains) {
-			left.add(s.sums[i])
+			left.add(s.sums[uint32(i)])
 		}
 	}
 	return left

@@ -122,20 +122,15 @@ func topGroups(groups []Group, n int) []Group {
 // writeNotes prints what can be cleaned up, and how.
 func (t *textReport) writeNotes(c *Census) {
 	var notes []string
-	// add adds a note about n things, unless there are none.
-	add := func(n int, thing, format string, args ...any) {
-		if n > 0 {
-			notes = append(notes, fmt.Sprintf(format, append([]any{display.Count(n, thing)}, args...)...))
-		}
-	}
-
 	if k := c.Kubernetes; k != nil {
 		notes = k.advice()
 		if k.Managed > 0 {
 			notes = append(notes, fmt.Sprintf("%s of the object data (%d %%) is managed fields, in which Kubernetes records which client set each field.",
 				display.Size(k.Managed), display.Percent(float64(k.Managed)/float64(k.Bytes))))
 		}
-		add(int(k.Encrypted), "object", "Because of encryption, only the key and size are known for %s.")
+		if k.Encrypted > 0 {
+			notes = append(notes, "Because of encryption, only the key and size are known for "+display.Count(k.Encrypted, "object")+".")
+		}
 	}
 
 	if c.OldBytes*2 > c.Database.Total {
@@ -146,7 +141,7 @@ func (t *textReport) writeNotes(c *Census) {
 		if c.Leases.Unused >= manyUnusedLeases {
 			cause = ": a client is granting more leases than it uses"
 		}
-		add(c.Leases.Unused, "lease", "No keys are attached to %s out of %d%s.", c.Leases.Count, cause)
+		notes = append(notes, fmt.Sprintf("No keys are attached to %s out of %d%s.", display.Count(c.Leases.Unused, "lease"), c.Leases.Count, cause))
 	}
 	if c.Truncated {
 		notes = append(notes, fmt.Sprintf("The keys span more than %d directories. "+
