@@ -11,12 +11,7 @@ import (
 // accountForKeys returns the missing keys that will not be restored, in one list per reason. A key from a
 // chosen deletion that fits no other reason is listed as unavailable, so that no key is omitted silently.
 func (p *Prepared) accountForKeys(r Request, c *Choice) []ops.KeyList {
-	handled := map[string]bool{}
-	for _, stage := range c.Stages {
-		for _, e := range stage.Entries {
-			handled[e.Key] = true
-		}
-	}
+	handled := keysIn(c.Stages)
 	for _, key := range c.LeftOut {
 		handled[key] = true
 	}

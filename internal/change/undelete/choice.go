@@ -1,6 +1,7 @@
 package undelete
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -42,12 +43,7 @@ type Request struct {
 }
 
 // Source returns the database that values are restored from: Backup if it is set, and Live otherwise.
-func (r Request) Source() *Database {
-	if r.Backup != nil {
-		return r.Backup
-	}
-	return r.Live
-}
+func (r Request) Source() *Database { return cmp.Or(r.Backup, r.Live) }
 
 // Scope describes which deletions are undone and how certain that selection is.
 type Scope struct {
@@ -83,6 +79,17 @@ type Choice struct {
 	Advice, Refusals []string
 
 	deletions []deletion
+}
+
+// keysIn returns the keys of all stages.
+func keysIn(stages []Stage) map[string]bool {
+	keys := map[string]bool{}
+	for _, stage := range stages {
+		for _, e := range stage.Entries {
+			keys[e.Key] = true
+		}
+	}
+	return keys
 }
 
 // Stage is one step of the plan. A transaction never mixes entries from different stages.
@@ -245,12 +252,7 @@ func (p *Prepared) addStages(ctx context.Context, r Request, stages []Stage) ([]
 
 // scanChosen returns the versions that d holds for the keys in stages.
 func scanChosen(ctx context.Context, d *Database, stages []Stage) (Keys, error) {
-	chosen := map[string]bool{}
-	for _, stage := range stages {
-		for _, e := range stage.Entries {
-			chosen[e.Key] = true
-		}
-	}
+	chosen := keysIn(stages)
 	if len(chosen) == 0 {
 		return nil, nil
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 )
 
@@ -173,7 +174,7 @@ func pickDeletions(r Request, deletions []deletion, first int64) Choice {
 
 // chosen returns the deletions that are to be undone.
 func (c *Choice) chosen() []deletion {
-	return slices.DeleteFunc(slices.Clone(c.deletions), func(d deletion) bool { return !d.overlaps(c.Span) })
+	return lists.Filter(c.deletions, func(d deletion) bool { return d.overlaps(c.Span) })
 }
 
 // checkRequested validates --deletion against the uncompacted history. If the span overlaps an undated

@@ -47,14 +47,6 @@ func (b ByKey) describe() string {
 
 // Choose implements Chooser.
 func (b ByKey) Choose(ctx context.Context, r Request) (Choice, error) {
-	c, err := b.choose(ctx, r)
-	if err == nil {
-		err = c.guardKubernetes(ctx, r)
-	}
-	return c, err
-}
-
-func (b ByKey) choose(ctx context.Context, r Request) (Choice, error) {
 	live, err := r.Live.Scan(ctx, b.selects)
 	if err != nil {
 		return Choice{}, err
@@ -76,7 +68,9 @@ func (b ByKey) choose(ctx context.Context, r Request) (Choice, error) {
 	if !c.restoresAnyKey(live) {
 		c.addOverwriteAdvice(r, live, saved)
 	}
-	return c, nil
+
+	err = c.guardKubernetes(ctx, r)
+	return c, err
 }
 
 // chooseAmong decides which deletions to undo and which versions to restore, given the selected keys in the

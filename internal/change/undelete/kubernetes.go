@@ -183,22 +183,17 @@ func (o objectSource) choice() Choice {
 	c := pickDeletions(o.request, o.deletions(), first)
 	chosen := o.found.Choose(c.Span.First, c.Span.Last)
 
-	entries := func(objects []cascade.Object) (list []Entry) {
-		for _, object := range objects {
-			deleted, _ := o.version(object.Key, chosen.Deleted[object.Key])
-			v, inBackup := o.version(object.Key, object.Revision)
-			list = append(list, o.request.entry(object.Key, deleted, v, inBackup))
-		}
-		return list
+	entry := func(object cascade.Object) Entry {
+		deleted, _ := o.version(object.Key, chosen.Deleted[object.Key])
+		v, inBackup := o.version(object.Key, object.Revision)
+		return o.request.entry(object.Key, deleted, v, inBackup)
 	}
 	for _, stage := range chosen.Stages {
-		c.Stages = append(c.Stages, Stage{Name: resourcesOf(stage), Entries: entries(stage), Pause: stagePause})
+		c.Stages = append(c.Stages, Stage{Name: resourcesOf(stage), Entries: lists.Map(stage, entry), Pause: stagePause})
 	}
-	c.Stages = append(c.Stages, Stage{Entries: entries(chosen.Existing)}) // Prepare lists these but does not write them.
+	c.Stages = append(c.Stages, Stage{Entries: lists.Map(chosen.Existing, entry)}) // Prepare lists these but does not write them.
 
-	for _, object := range chosen.LeftOut {
-		c.LeftOut = append(c.LeftOut, object.Key)
-	}
+	c.LeftOut = lists.Map(chosen.LeftOut, func(object cascade.Object) string { return object.Key })
 	c.Lists = []ops.KeyList{sensitiveList(chosen.Sensitive)}
 	c.addMessages(chosen.Advice, chosen.Refusals)
 	return c
@@ -210,9 +205,7 @@ func (c *Choice) addMessages(advice, refusals []string) {
 	for _, text := range advice {
 		c.Advice = append(c.Advice, textfile.Visible(text)+".")
 	}
-	for _, text := range refusals {
-		c.Refusals = append(c.Refusals, textfile.Visible(text))
-	}
+	c.Refusals = append(c.Refusals, lists.Map(refusals, textfile.Visible)...)
 }
 
 func sensitiveList(objects []cascade.Object) ops.KeyList {
@@ -228,13 +221,8 @@ func resourcesOf(stage []cascade.Object) string {
 	const most = 4
 	var names []string
 	for _, o := range stage {
-		name := ops.FormatKey(o.Resource.Name)
-		switch {
-		case slices.Contains(names, name):
-		case len(names) == most:
-			return strings.Join(names, ", ") + " and others"
-		default:
-			names = append(names, name)
+		if names = lists.AppendNew(names, ops.FormatKey(o.Resource.Name)); len(names) > most {
+			return strings.Join(names[:most], ", ") + " and others"
 		}
 	}
 	return strings.Join(names, ", ")
@@ -248,9 +236,7 @@ func controlPlanes(ctx context.Context, r Request) ([]kubernetes.ControlPlane, e
 		if err != nil {
 			return nil, err
 		}
-		for _, k := range keys {
-			names = append(names, k.Name)
-		}
+		names = append(names, keys.names()...)
 	}
 	return kubernetes.ControlPlanes(names), nil
 }

@@ -3,8 +3,6 @@ package undelete
 import (
 	"cmp"
 	"slices"
-
-	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // backupEnd returns the last cluster revision that the backup covers. It returns 0 if there is no backup, and
@@ -70,7 +68,7 @@ func (r Request) timeline(saved, live Keys) Keys {
 		return live
 	}
 
-	names := lists.Map(slices.Concat(saved, live), func(k Key) string { return k.Name })
+	names := slices.Concat(saved, live).names()
 	slices.Sort(names)
 
 	var joined Keys
