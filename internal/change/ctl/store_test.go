@@ -220,7 +220,7 @@ func TestBackupMessagesMatchObjectStoreBehaviour(t *testing.T) {
 		t.Errorf("it is elsewhere: %v", slices.Sorted(maps.Keys(store.Objects())))
 	}
 	store.Set("endless.db", make([]byte, 100_000))
-	run(false, "more than the expected 100000 bytes", "restore", "s3://etcd/endless.db")
+	run(false, "wrote 100001 bytes instead of 100000", "restore", "s3://etcd/endless.db")
 	isEmpty(t, ".")
 
 	mayNotList.Store(true)

@@ -14,14 +14,14 @@ func MarkDamaged(ctx context.Context, r *Record, file string, reason error) erro
 	if err != nil {
 		return err
 	}
-	tail, err := readTail(ctx, at, f)
+	tail, err := readEnd(ctx, at, f, Tail)
 	if err != nil {
 		return err
 	}
 
 	head := ""
 	if IsBlankTail(tail) || r.Copied {
-		head, _ = readHead(ctx, at, f) // The damage may be that the file is unreadable, which must still be recorded.
+		head, _ = readEnd(ctx, at, f, Head) // The damage may be that the file is unreadable, which must still be recorded.
 	}
 
 	r.Damage, r.DamagedSize = reason.Error(), f.Size

@@ -50,8 +50,7 @@ func checkAuthor(text []byte) error {
 // isForeign reports whether an error from reading a record in the backend shows that the file may not be ours.
 func isForeign(backend Backend, err error) bool {
 	// On disk, our records are readable by all. An object store also denies access to objects that do not exist.
-	_, local := backend.(onDisk)
-	private := local && errors.Is(err, fs.ErrPermission)
+	private := isOnDisk(backend) && errors.Is(err, fs.ErrPermission)
 	return private || errors.Is(err, errForeign) || errors.Is(err, errNotJSON)
 }
 

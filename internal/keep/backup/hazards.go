@@ -106,7 +106,7 @@ func HazardsNear(ctx context.Context, backend Backend, name string) ([]Hazard, e
 
 // siblingFiles returns the files in the same directory as a backup. For files on disk, only Name is set.
 func siblingFiles(ctx context.Context, backend Backend, name string) ([]File, error) {
-	if _, local := backend.(onDisk); !local {
+	if !isOnDisk(backend) {
 		files, err := backend.List(ctx)
 		return slices.DeleteFunc(files, func(f File) bool { return path.Dir(f.Name) != path.Dir(name) }), err
 	}
@@ -153,7 +153,7 @@ func moveRecord(ctx context.Context, backend Backend, name string, to location) 
 // backup. It covers records in the hidden and outside locations (see [location]), which the tool that prunes
 // the backups is unaware of and leaves behind.
 func RemoveOrphans(ctx context.Context, backend Backend, name string) error {
-	if _, local := backend.(onDisk); !local { // an object store would require a listing and permission to delete
+	if !isOnDisk(backend) { // an object store would require a listing and permission to delete
 		return nil
 	}
 	files, err := siblingFiles(ctx, backend, name)

@@ -20,8 +20,7 @@ type fileEnds struct{ head, tail string }
 
 // mayEqual reports whether nothing that is known tells the two files apart.
 func (e fileEnds) mayEqual(other fileEnds) bool {
-	agree := func(a, b string) bool { return a == "" || b == "" || a == b }
-	return agree(e.head, other.head) && agree(e.tail, other.tail)
+	return !knownAndDifferent(e.head, other.head) && !knownAndDifferent(e.tail, other.tail)
 }
 
 func (r Record) hasHead() bool { return r.Head != "" || r.DamagedHead != "" }
@@ -34,10 +33,10 @@ func (r Record) needsHead(tail string) bool {
 // readEnds reads as much of a file as a comparison with the record needs.
 func (r Record) readEnds(ctx context.Context, backend Backend, file File) (e fileEnds, err error) {
 	if r.needsTail() {
-		e.tail, err = readTail(ctx, backend, file)
+		e.tail, err = readEnd(ctx, backend, file, Tail)
 	}
 	if err == nil && r.needsHead(e.tail) {
-		e.head, err = readHead(ctx, backend, file)
+		e.head, err = readEnd(ctx, backend, file, Head)
 	}
 	return e, err
 }
@@ -45,13 +44,14 @@ func (r Record) readEnds(ctx context.Context, backend Backend, file File) (e fil
 // IsBlankTail reports whether a [Tail] has only zeros, like that of every tar archive.
 func IsBlankTail(tail string) bool { return strings.Trim(tail, "0") == "" }
 
-func readHead(ctx context.Context, backend Backend, file File) (string, error) {
+// readEnd opens a file and returns its [Head] or its [Tail].
+func readEnd(ctx context.Context, backend Backend, file File, end func(io.ReaderAt, int64) (string, error)) (string, error) {
 	c, err := backend.Open(ctx, file.Name)
 	if err != nil {
 		return "", err
 	}
 	defer func() { _ = c.Close() }()
-	return Head(c, file.Size)
+	return end(c, file.Size)
 }
 
 // Head returns the [Record.Head] of a file of size bytes. A damaged file has one too, so only a failure

@@ -27,10 +27,13 @@ type location struct {
 
 func (l location) String() string { return l.backend.Path(l.name) }
 
-// onDisk identifies a backend on the local file system, which is a [Directory].
-type onDisk interface{ isOnDisk() }
+// isOnDisk reports whether a backend is a [Directory], or embeds one.
+func isOnDisk(backend Backend) bool {
+	_, is := backend.(interface{ onDisk() })
+	return is
+}
 
-func (Directory) isOnDisk() {}
+func (Directory) onDisk() {}
 
 func besideLocation(backend Backend, name string) location {
 	return location{backend, name + RecordSuffix}
@@ -38,7 +41,7 @@ func besideLocation(backend Backend, name string) location {
 
 func hiddenLocation(backend Backend, name string) location {
 	directory, base := path.Split(name)
-	if _, local := backend.(onDisk); !local {
+	if !isOnDisk(backend) {
 		directory += HiddenDirectory + "/"
 	}
 	return location{backend, directory + "." + base + RecordSuffix}
@@ -53,7 +56,7 @@ func outsideLocation(backend Backend, name string) location {
 // the backup comes last, because earlier versions always wrote there, so a record in any other location is
 // newer.
 func locations(backend Backend, name string) []location {
-	if _, local := backend.(onDisk); local {
+	if isOnDisk(backend) {
 		return []location{outsideLocation(backend, name), hiddenLocation(backend, name), besideLocation(backend, name)}
 	}
 	return []location{hiddenLocation(backend, name), besideLocation(backend, name)}
@@ -61,7 +64,7 @@ func locations(backend Backend, name string) []location {
 
 // safeLocation returns a location where a record does not mislead the tool t. t is nil if the tool is unknown.
 func safeLocation(backend Backend, name string, t *backupTool) location {
-	if _, local := backend.(onDisk); local && t != nil && t.ownsDirectory {
+	if isOnDisk(backend) && t != nil && t.ownsDirectory {
 		return outsideLocation(backend, name)
 	}
 	return hiddenLocation(backend, name)

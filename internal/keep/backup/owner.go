@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // defaultClusterName is the name given to a cluster that is specified only with --endpoints.
@@ -54,13 +56,10 @@ func without(backups []Found, notes []Note) []Found {
 
 // foreign returns the backups whose place or record rules out that they are the cluster's.
 func (o Owner) foreign(byTime []Found) (notes []Note) {
-	var first *Record // the oldest record with the current cluster name
-	for i := range byTime {
-		if r := &byTime[i].Record; r.Cluster != "" && r.Cluster == o.Name && !knownAndDifferent(o.ID, r.ClusterID) && !o.isAheadOfCluster(*r) {
-			first = r
-			break
-		}
-	}
+	first := lists.First(byTime, func(f Found) bool { // the oldest record with the current cluster name
+		r := f.Record
+		return r.Cluster != "" && r.Cluster == o.Name && !knownAndDifferent(o.ID, r.ClusterID) && !o.isAheadOfCluster(r)
+	}).Record
 
 	for _, f := range byTime {
 		if reason, text := o.foreignReason(f, first); reason != "" {
@@ -83,7 +82,7 @@ func doubtful(byTime []Found) (notes []Note) {
 // record confirms it, because this process may run in a container, or use other addresses than the job.
 func (o Owner) twins(byTime []Found) (notes []Note) {
 	isScheduled := func(f Found) bool { return f.Record.Job != nil && f.Record.Job.Keep > 0 }
-	fromHere := slices.DeleteFunc(slices.Clone(byTime), func(f Found) bool { return !o.isFromHere(f) })
+	fromHere := lists.Filter(byTime, o.isFromHere)
 
 	for _, f := range byTime {
 		theirs := f.Record.home()
@@ -152,7 +151,7 @@ func (o Owner) behindReason(f, last Found) string {
 // other, because the times of the rest are estimates.
 func otherHistories(byTime []Found) []Note {
 	numbered := slices.DeleteFunc(slices.Clone(byTime), func(f Found) bool { return f.Record.Revision == 0 || f.Record.ClockStepped })
-	recorded := slices.DeleteFunc(slices.Clone(numbered), func(f Found) bool { return !f.Record.SavedByUs() })
+	recorded := lists.Filter(numbered, func(f Found) bool { return f.Record.SavedByUs() })
 	notes := outOfSequence(recorded)
 
 	for _, n := range outOfSequence(without(numbered, notes)) {
@@ -164,7 +163,7 @@ func otherHistories(byTime []Found) []Note {
 }
 
 // foreignReason returns why a backup cannot belong to the cluster, or "" if it may.
-func (o Owner) foreignReason(f Found, first *Record) (Reason, string) {
+func (o Owner) foreignReason(f Found, first Record) (Reason, string) {
 	r := f.Record
 	if knownAndDifferent(o.ID, r.ClusterID) {
 		return OtherCluster, fmt.Sprintf("its cluster ID is %s, not %s: it is from another cluster, or from before a restore",
@@ -239,17 +238,17 @@ func outOfSequence(byTime []Found) []Note {
 
 // notRenamedReason returns why a different cluster name in r cannot be explained by a rename, or "" if it can.
 // Comparing IDs is not enough, because two clusters created with the same peer URLs and token have the same
-// ID. first is the oldest record with the current name, or nil.
-func (o Owner) notRenamedReason(r Record, first *Record) string {
+// ID. first is the oldest record with the current name, or zero.
+func (o Owner) notRenamedReason(r, first Record) string {
 	sameID := r.ClusterID != "" && r.ClusterID == o.ID
 	switch {
 	case !knownAndDifferent(o.Name, r.Cluster), sameID && (o.Name == defaultClusterName || r.Cluster == defaultClusterName):
 		return ""
 	case slices.Contains(o.Configured, r.Cluster):
 		return "the recorded name belongs to another configured cluster"
-	case first == nil:
+	case first.Cluster == "":
 		return ""
-	case Compare(r, *first) >= 0:
+	case Compare(r, first) >= 0:
 		return "it is not older than the first backup taken under the current name"
 	case knownAndDifferent(r.ClusterID, first.ClusterID) || first.Revision > 0 && r.Revision > first.Revision:
 		return "the backups taken under the current name have a different history"

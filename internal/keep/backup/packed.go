@@ -38,19 +38,22 @@ func originalNames(name string) []string {
 	return []string{Stem(name), Stem(name) + ".db"}
 }
 
-// inheritRecords handles backups that were compressed or archived after they were taken: it gives each one
-// the record of its original file, newest backup first. A matching name is not enough: the unpacked content
-// must have the SHA-256 given in the record. Only a doubt passes by name, for as long as the content is unknown.
-func (d Directory) inheritRecords(ctx context.Context, findings []scanResult, deadline time.Time) {
-	var packed []*scanResult
+// notSavedByUs returns the intact backups that have no record of ours, newest first.
+func notSavedByUs(findings []scanResult) (backups []*scanResult) {
 	for i := range findings {
-		if f := &findings[i]; f.backup() && f.record.Damage == "" && !f.record.SavedByUs() && Stem(f.file.Name) != f.file.Name {
-			packed = append(packed, f)
+		if f := &findings[i]; !f.isUnexamined() && f.backup() && f.record.Damage == "" && !f.record.SavedByUs() {
+			backups = append(backups, f)
 		}
 	}
-	slices.SortFunc(packed, func(a, b *scanResult) int { return Compare(b.record, a.record) })
+	slices.SortFunc(backups, func(a, b *scanResult) int { return Compare(b.record, a.record) })
+	return backups
+}
 
-	for _, f := range packed {
+// inheritRecords handles backups that were compressed or archived after they were taken: it gives each one
+// the record of its original file. A matching name is not enough: the unpacked content
+// must have the SHA-256 given in the record. Only a doubt passes by name, for as long as the content is unknown.
+func (d Directory) inheritRecords(ctx context.Context, backups []*scanResult, deadline time.Time) {
+	for _, f := range backups {
 		for _, original := range originalNames(f.file.Name) {
 			r, _, err := readFirst(ctx, locations(d, original))
 			hasOwnRecord := f.record.SHA256 != "" // A test of the packed file knew nothing of the original.
@@ -89,26 +92,16 @@ func (d Directory) contentHash(ctx context.Context, file File) (sum string, fina
 	return sum, final
 }
 
-// peekPacked reads the revisions and tails of packed snapshots without a record, newest first. That is slow, and
+// peekPacked reads the revisions and tails of packed snapshots without a record. That is slow, and
 // needless unless some file could be a copy that looks new.
-func (d Directory) peekPacked(ctx context.Context, findings []scanResult, deadline time.Time) {
-	var packed []*scanResult
-	mayHaveCopy := false
-	for i := range findings {
-		f := &findings[i]
-		if f.firstSeen.IsZero() || !f.backup() || f.record.SavedByUs() {
-			continue
-		}
-		mayHaveCopy = mayHaveCopy || isDatedByFile(f.file.Name)
-		if f.awaitsPeek {
-			packed = append(packed, f)
-		}
+func (d Directory) peekPacked(ctx context.Context, backups []*scanResult, deadline time.Time) {
+	if !slices.ContainsFunc(backups, func(f *scanResult) bool { return isDatedByFile(f.file.Name) }) {
+		return
 	}
-	slices.SortFunc(packed, func(a, b *scanResult) int { return Compare(b.record, a.record) })
 
-	for _, f := range packed {
-		if !mayHaveCopy || time.Now().After(deadline) {
-			return
+	for _, f := range backups {
+		if !f.awaitsPeek || time.Now().After(deadline) {
+			continue
 		}
 		f.awaitsPeek = !d.unpack(ctx, f.file, func(u *unpackedFile) {
 			revision, end := peekRevision(u), make([]byte, HashSize+1)

@@ -87,7 +87,7 @@ func readFirst(ctx context.Context, candidates []location) (r Record, from locat
 }
 
 func readAt(ctx context.Context, l location) (Record, error) {
-	if _, local := l.backend.(onDisk); local {
+	if isOnDisk(l.backend) {
 		if info, err := os.Stat(l.String()); err == nil && !info.Mode().IsRegular() { // Opening a pipe could block.
 			return Record{}, fmt.Errorf("%s: %w", l, errForeign)
 		}
@@ -160,7 +160,7 @@ func Store(ctx context.Context, backend Backend, name string, r Record, put func
 // needs a record even if the process is killed right after the rename. That record is hidden, because scripts
 // take NAME.json as the sign that the backup exists.
 func needsEarlyRecord(ctx context.Context, backend Backend, name string) bool {
-	if _, local := backend.(onDisk); !local || !generatedName.MatchString(name) {
+	if !isOnDisk(backend) || !generatedName.MatchString(name) {
 		return false
 	}
 	_, err := os.Lstat(backend.Path(name))
@@ -232,7 +232,7 @@ func writeAt(ctx context.Context, l location, r Record, foreign string) error {
 	text = append(text, '\n')
 	put := func() error { return l.backend.Put(ctx, l.name, bytes.NewReader(text), int64(len(text))) }
 
-	if _, local := l.backend.(onDisk); !local {
+	if !isOnDisk(l.backend) {
 		return put()
 	}
 	if directory := filepath.Dir(l.String()); filepath.Base(filepath.Dir(directory)) == outsideDirectory {
@@ -269,16 +269,6 @@ func (r Record) recordFor(file File, ends fileEnds) (Record, error) {
 		}
 	}
 	return Record{}, fmt.Errorf("the backup record for %s describes a different file: %w", file.Name, fs.ErrNotExist)
-}
-
-// readTail opens a file and returns its [Tail]. It returns "" if there is an error.
-func readTail(ctx context.Context, backend Backend, file File) (string, error) {
-	c, err := backend.Open(ctx, file.Name)
-	if err != nil {
-		return "", err
-	}
-	defer func() { _ = c.Close() }()
-	return Tail(c, file.Size)
 }
 
 // Tail returns the last 32 bytes of a file of size bytes in hexadecimal, as stored in [Record.Tail].

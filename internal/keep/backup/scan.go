@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"net"
 	"slices"
 	"strings"
@@ -82,6 +83,9 @@ type scanResult struct {
 	recordErr error // why its record could not be read
 }
 
+// isUnexamined reports whether the scan failed before it reached the file, or the file is gone.
+func (s scanResult) isUnexamined() bool { return s.firstSeen.IsZero() }
+
 // datedRecord returns the record, without a time in the future that would hide that backups have stopped.
 func (s scanResult) datedRecord() Record {
 	r := s.record
@@ -103,8 +107,8 @@ func (f *Finder) Scan(ctx context.Context, backend Backend, of Owner) (State, er
 	findings, err := f.examineAll(ctx, backend, files)
 	if d, local := backend.(Directory); local && err == nil { // an object store charges for each download
 		deadline := time.Now().Add(unpackingBudget)
-		d.inheritRecords(ctx, findings, deadline)
-		d.peekPacked(ctx, findings, deadline)
+		d.inheritRecords(ctx, notSavedByUs(findings), deadline)
+		d.peekPacked(ctx, notSavedByUs(findings), deadline)
 	}
 	f.updateCache(findings)
 	if err != nil {
@@ -171,7 +175,7 @@ func (f *Finder) examineAll(ctx context.Context, backend Backend, files []File) 
 // only locations that appear in its listing are returned.
 func recordLocations(backend Backend, name string, listed map[string]bool) []location {
 	all := locations(backend, name)
-	if _, local := backend.(onDisk); local {
+	if isOnDisk(backend) {
 		return all
 	}
 	return slices.DeleteFunc(all, func(l location) bool { return !listed[l.name] })
@@ -185,7 +189,7 @@ func (f *Finder) examine(ctx context.Context, backend Backend, file File, record
 	}
 
 	r, _, recordErr := readFirst(ctx, records)
-	if backendDown(ctx, recordErr) {
+	if IsUnreachable(ctx, recordErr) {
 		return scanResult{}, recordErr
 	}
 	if recordErr == nil {
@@ -206,13 +210,11 @@ func (f *Finder) examine(ctx context.Context, backend Backend, file File, record
 	return found, err
 }
 
-// backendDown reports whether an error concerns the whole backend, and not one file.
-func backendDown(ctx context.Context, err error) bool {
-	if _, local := errors.AsType[*fs.PathError](err); local { // an Errno has the methods of a net.Error
-		return ctx.Err() != nil
-	}
+// IsUnreachable reports whether an error concerns the whole backend, so that it would recur for every other file.
+func IsUnreachable(ctx context.Context, err error) bool {
 	_, network := errors.AsType[net.Error](err)
-	return network || err != nil && ctx.Err() != nil
+	_, local := errors.AsType[*fs.PathError](err) // An Errno has the methods of a net.Error.
+	return (network && !local) || (err != nil && ctx.Err() != nil)
 }
 
 // cached returns the cache entry for a file and reports whether it is still valid.
@@ -224,9 +226,8 @@ func (f *Finder) cached(backend Backend, file File, recorded bool) (j cacheEntry
 	}
 
 	// Permissions and storage classes can change without affecting a file's size or time.
-	_, local := backend.(onDisk)
 	final := j.readErrorNote.Reason == "" || j.readErrorNote.Reason == Sealed
-	waiting := !local && j.readErrorNote.Reason != Failed && now.Sub(j.lastRead) < deniedRetryInterval
+	waiting := !isOnDisk(backend) && j.readErrorNote.Reason != Failed && now.Sub(j.lastRead) < deniedRetryInterval
 	if j.tailOnly == recorded && (final || waiting) {
 		return j, true
 	}
@@ -250,7 +251,7 @@ func (f *Finder) entryWithTail(ctx context.Context, backend Backend, file File, 
 	j.verdict = verdict{}
 	var err error
 	j.ends, err = r.readEnds(ctx, backend, file)
-	if backendDown(ctx, err) {
+	if IsUnreachable(ctx, err) {
 		return cacheEntry{}, err
 	}
 	if err != nil && !errors.Is(err, fs.ErrPermission) { // the backup may belong to another user; its record is enough to count it
@@ -271,7 +272,7 @@ func (f *Finder) classify(ctx context.Context, backend Backend, file File) (cach
 	defer f.unpackMu.Unlock()
 	v, err := classifyContent(ctx, backend, file)
 	switch {
-	case backendDown(ctx, err):
+	case IsUnreachable(ctx, err):
 		return cacheEntry{}, err
 	case errors.Is(err, fs.ErrNotExist):
 		return cacheEntry{}, nil // it was removed after it was listed
@@ -286,20 +287,13 @@ func (f *Finder) classify(ctx context.Context, backend Backend, file File) (cach
 // one stopped.
 func (f *Finder) updateCache(findings []scanResult) {
 	cache := make(map[string]cacheEntry, len(findings))
-	complete := true
-	for _, found := range findings {
-		if found.firstSeen.IsZero() {
-			complete = false
-			continue
-		}
-		cache[found.file.Name] = found.cacheEntry
+	if slices.ContainsFunc(findings, scanResult.isUnexamined) {
+		maps.Copy(cache, f.cache)
 	}
 
-	if !complete {
-		for name, j := range f.cache {
-			if _, newer := cache[name]; !newer {
-				cache[name] = j
-			}
+	for _, found := range findings {
+		if !found.isUnexamined() {
+			cache[found.file.Name] = found.cacheEntry
 		}
 	}
 	f.cache = cache
@@ -343,7 +337,7 @@ func summarize(findings []scanResult, skipped []Note, of Owner) State {
 	var all []Found
 	for _, found := range findings {
 		switch {
-		case found.firstSeen.IsZero():
+		case found.isUnexamined():
 			continue
 		case found.record.Damage != "":
 			s.LeftOut = append(s.LeftOut, Note{File: found.file.Name, Reason: Damaged, Text: "it failed a test: " + found.record.Damage})

@@ -13,7 +13,7 @@ const sqliteIndexSuffix = "-shm"
 // It may be the history of this very process. Closing any descriptor of a file drops all POSIX locks that the
 // process has on it, and the next program to use the database would then delete its WAL.
 func isLiveSQLite(backend Backend, name string) bool {
-	if _, local := backend.(onDisk); !local {
+	if !isOnDisk(backend) {
 		return false
 	}
 

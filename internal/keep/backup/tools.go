@@ -67,7 +67,7 @@ var k3sPrefixes = []string{"etcd-snapshot", "on-demand"}
 // toolByName returns the tool whose naming scheme matches the backup, or nil.
 func toolByName(backend Backend, name string) *backupTool {
 	full := backend.Path(name)
-	if _, local := backend.(onDisk); local {
+	if isOnDisk(backend) {
 		full = filepath.ToSlash(filepath.Join(realPath(filepath.Dir(full)), filepath.Base(full)))
 	}
 	if strings.HasSuffix(path.Dir(full), partSuffix) { // a copy in our own TempDir
@@ -84,23 +84,18 @@ func toolOf(ctx context.Context, backend Backend, name string) *backupTool {
 		return t
 	}
 
-	if _, local := backend.(onDisk); local {
-		entries, _ := os.ReadDir(filepath.Dir(backend.Path(name))) // if it cannot be listed, assume that it does not belong to k3s
-		if slices.ContainsFunc(entries, func(e os.DirEntry) bool { return madeByK3s(backend, path.Join(path.Dir(name), e.Name())) }) {
-			return k3s
-		}
+	// The access keys may not permit listing, so first check by name alone whether k3s would prune the object.
+	hasK3sPrefix := slices.ContainsFunc(k3sPrefixes, func(prefix string) bool { return strings.HasPrefix(path.Base(name), prefix) })
+	switch {
+	case isOnDisk(backend):
+	case hasK3sPrefix:
+		return k3s
+	case !IsGeneratedName(name): // the user chose this name, so the store is not listed
 		return nil
 	}
 
-	// The access keys may not permit listing, so first check by name alone whether k3s would prune the file.
-	if slices.ContainsFunc(k3sPrefixes, func(prefix string) bool { return strings.HasPrefix(path.Base(name), prefix) }) {
-		return k3s
-	}
-	if !generatedName.MatchString(name) { // the user chose this name, so the store is not listed
-		return nil
-	}
-	files, _ := backend.List(ctx) // if the store has failed, saving the backup reports it
-	if slices.ContainsFunc(files, func(f File) bool { return path.Dir(f.Name) == path.Dir(name) && madeByK3s(backend, f.Name) }) {
+	files, _ := siblingFiles(ctx, backend, name) // If it cannot be listed, assume that it does not belong to k3s.
+	if slices.ContainsFunc(files, func(f File) bool { return madeByK3s(backend, f.Name) }) {
 		return k3s
 	}
 	return nil

@@ -149,7 +149,7 @@ func Remove(ctx context.Context, backend Backend, name string) error {
 // preserveDirTime calls change, which modifies the directory that contains the named file, and then restores the
 // directory's modification time. Scripts that keep one directory per day prune by that time.
 func preserveDirTime(backend Backend, name string, change func() error) error {
-	if _, local := backend.(onDisk); !local {
+	if !isOnDisk(backend) {
 		return change()
 	}
 

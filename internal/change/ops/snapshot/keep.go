@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
-	"net"
 	"path"
 	"slices"
 	"strings"
@@ -123,7 +122,7 @@ func readSeries(ctx context.Context, backend backup.Backend, cluster string, not
 	for _, f := range series(files, "", cluster) {
 		r, err := backup.ReadRecord(ctx, backend, f)
 		switch {
-		case isUnreachable(ctx, err):
+		case backup.IsUnreachable(ctx, err):
 			return nil, err
 		case err != nil && !errors.Is(err, fs.ErrNotExist):
 			notice(f.Name + " was neither counted nor removed, because its record cannot be read: " + err.Error())
@@ -218,20 +217,12 @@ func removeOldBackups(ctx context.Context, backend backup.Backend, ours []backup
 				continue
 			}
 			errs = append(errs, fmt.Errorf("remove an old backup: %w", err))
-			if isUnreachable(ctx, err) {
+			if backup.IsUnreachable(ctx, err) {
 				return removed, errors.Join(errs...)
 			}
 		}
 	}
 	return removed, errors.Join(errs...)
-}
-
-// isUnreachable reports whether err is a network error or occurred after ctx ended. Such an error would recur
-// for every remaining backup, possibly after a long wait each time.
-func isUnreachable(ctx context.Context, err error) bool {
-	_, network := errors.AsType[net.Error](err)
-	_, local := errors.AsType[*fs.PathError](err) // the wrapped Errno also implements net.Error
-	return network && !local || err != nil && ctx.Err() != nil
 }
 
 // Removed returns the message that tells the user that [Keep] has deleted a backup.

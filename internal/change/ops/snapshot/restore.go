@@ -79,14 +79,11 @@ func (r Restore) Commands() ([]string, error) {
 		return nil, err
 	}
 
-	commands := make([]string, len(r.Members))
-	for i, m := range r.Members {
-		commands[i] = r.command(m)
-		if r.Packed != "" {
-			commands[i] = r.unpackLine() + " && " + commands[i]
-		}
+	unpack := ""
+	if r.Packed != "" {
+		unpack = r.unpackLine() + " && "
 	}
-	return commands, nil
+	return lists.Map(r.Members, func(m backup.Member) string { return unpack + r.command(m) }), nil
 }
 
 func (r Restore) checkMembers() error {

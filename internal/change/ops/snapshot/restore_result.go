@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
@@ -44,9 +45,6 @@ func hashToID(data []byte) uint64 {
 }
 
 // Planned returns the members in the form that steps need.
-func Planned(members []backup.Member) (planned []step.Member) {
-	for _, m := range members {
-		planned = append(planned, step.Member{Name: m.Name, PeerURLs: m.PeerURLs})
-	}
-	return planned
+func Planned(members []backup.Member) []step.Member {
+	return lists.Map(members, func(m backup.Member) step.Member { return step.Member{Name: m.Name, PeerURLs: m.PeerURLs} })
 }

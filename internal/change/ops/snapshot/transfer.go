@@ -118,30 +118,9 @@ func copyToLocalFile(ctx context.Context, from backup.Backend, f backup.File, fi
 	}
 	defer func() { _ = content.Close() }()
 	to, local := backup.Of(file)
-	return to.Put(ctx, local, &exactSizeReader{Reader: content, size: f.Size}, f.Size)
-}
 
-// exactSizeReader returns an error unless the underlying reader yields exactly size bytes. The free space was
-// checked only for that size.
-type exactSizeReader struct {
-	io.Reader
-
-	size, read int64
-}
-
-func (s *exactSizeReader) Read(p []byte) (int, error) {
-	n, err := s.Reader.Read(p)
-	s.read += int64(n)
-
-	switch {
-	case s.read > s.size:
-		return 0, fmt.Errorf("the object store sent more than the expected %d bytes: "+
-			"the object was replaced during the download, or the store is decompressing it", s.size)
-	case s.read < s.size && errors.Is(err, io.EOF):
-		return n, fmt.Errorf("the download is incomplete: received %d of %d bytes; the object may have been replaced during the download",
-			s.read, s.size)
-	}
-	return n, err
+	// The free space was checked only for this size. One more byte makes Put fail if the store sends too much.
+	return to.Put(ctx, local, io.LimitReader(content, f.Size+1), f.Size)
 }
 
 // TempDir creates a temporary directory under work, or under the system's temporary directory if work is

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"slices"
 
 	"github.com/minio/minio-go/v7"
@@ -24,15 +25,16 @@ const (
 // few requests.
 type content struct {
 	objectReader
+	io.Reader // reads through ReadAt
 
 	block       []byte // the most recently read block
 	blockOffset int64  // offset of block, in bytes
-	readOffset  int64  // offset of the next Read
 }
 
 // Open implements [backup.Backend].
 func (b *Backend) Open(ctx context.Context, name string) (backup.Content, error) {
 	c := &content{objectReader: b.object(ctx, name)}
+	c.Reader = io.NewSectionReader(c, 0, math.MaxInt64)
 	if text := b.records.get(name); text != "" {
 		c.block, c.size = []byte(text), int64(len(text))
 		return c, nil
@@ -104,10 +106,7 @@ func (c *content) load(at int64, size int) error {
 		if e, ok := errors.AsType[brokenResponseError](err); ok && e.stalled {
 			stalls++
 		}
-		if failures == maxAttempts || stalls == maxStalls {
-			return c.backend.explain("read", c.name, err)
-		}
-		if interrupted := waitBeforeRetry(c.ctx, failures); interrupted != nil {
+		if failures == maxAttempts || stalls == maxStalls || !waitBeforeRetry(c.ctx, failures) {
 			return c.backend.explain("read", c.name, err)
 		}
 	}
@@ -152,15 +151,6 @@ func (c *content) ReadAt(p []byte, at int64) (int, error) {
 		n += copy(p[n:], c.block[position-c.blockOffset:])
 	}
 	return n, nil
-}
-
-func (c *content) Read(p []byte) (int, error) {
-	n, err := c.ReadAt(p, c.readOffset)
-	c.readOffset += int64(n)
-	if n > 0 && errors.Is(err, io.EOF) {
-		err = nil
-	}
-	return n, err
 }
 
 func (c *content) Close() error {

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/minio/minio-go/v7"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 )
 
 // StallTimeout is how long a request may go without progress in either direction. There is no timeout for a
@@ -68,8 +70,8 @@ func (t stallTransport) RoundTrip(request *http.Request) (*http.Response, error)
 		if err == nil {
 			_ = answer.Body.Close() // the body is in memory, so this cannot fail
 		}
-		if err := waitBeforeRetry(request.Context(), attempt); err != nil {
-			return nil, err
+		if !waitBeforeRetry(request.Context(), attempt) {
+			return nil, request.Context().Err()
 		}
 	}
 }
@@ -198,12 +200,7 @@ func (r responseBody) Close() error {
 	return r.ReadCloser.Close()
 }
 
-// waitBeforeRetry waits before the next attempt, for about as long as minio-go waits between its own retries.
-func waitBeforeRetry(ctx context.Context, failures int) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(time.Duration(failures) * minio.DefaultRetryUnit):
-		return nil
-	}
+// waitBeforeRetry waits for about as long as minio-go does between its own retries. It returns false if ctx ends first.
+func waitBeforeRetry(ctx context.Context, failures int) bool {
+	return background.Sleep(ctx, time.Duration(failures)*minio.DefaultRetryUnit)
 }
