@@ -74,6 +74,7 @@ func TestPlansUseHashesToFindCorruptMember(t *testing.T) {
 		{"the leader is corrupt", again("m2"), healthy(3, corrupt, hashed("baa")), "refused: |" + move},
 		{"the corrupt leader itself", RemoveFromCluster{"m1"}, healthy(3, corrupt, hashed("baa")), "refused: |" + move},
 		{"the leader differs without an alarm", added, healthy(3, hashed("baa")), "refused: |" + move},
+		{"a running learner's addition is resumed", AddToCluster{"m4", []string{"http://m4:2380"}, true}, healthy(4, learner(4), hashed("aab-")), "refused: |may have copied corrupt data"},
 		{"a learner is promoted", Promote{"m4"}, healthy(4, learner(4), hashed("baa-")), "refused: |`etcd-monitor ctl member remove m4`"},
 		{"the data were not compared", again("m3"), healthy(3, corrupt), "refused: |`etcd-monitor ctl repair corrupt`"},
 		{"the alarm came later", added, healthy(3, hashed("aaa"), corrupt), "refused: |`etcd-monitor ctl repair corrupt`"},
@@ -96,6 +97,7 @@ func TestPlansUseHashesToFindCorruptMember(t *testing.T) {
 		{"the only member is removed", RemoveFromCluster{"m1"}, healthy(1), "refused: |`etcd-monitor ctl member replace m1 NAME --peer-urls=URL`"},
 		{"a dead member has to go first", RemoveFromCluster{"m2"}, healthy(3, down(3)), "refused: |`etcd-monitor ctl member remove m3`"},
 		{"the quorum would need an unseen learner", Promote{"m2"}, healthy(2, learner(2), unreached(2)), "refused: |add its client URL"},
+		{"its addition is resumed", AddToCluster{"m2", []string{"http://m2:2380"}, true}, healthy(2, learner(2), unreached(2)), "refused: |add its client URL"},
 		{"it would not", Promote{"m4"}, healthy(4, learner(4), unreached(4)), "promote_member m4"},
 		{"no quorum", RemoveFromCluster{"m3"}, healthy(3, func(f *Facts) { f.HasQuorum = cluster.Known(false) }), "refused: |[quorum_lost]|`etcd-monitor ctl repair quorum`"},
 		{

@@ -208,6 +208,8 @@ func (a AddToCluster) resume(p *Plan, f *Facts, m *cluster.Member) error {
 
 	if !m.Started {
 		f.adviseStart(p, a, a.initialCluster(f, m.ID))
+	} else if err := f.checkUnwatchedLearner(m); err != nil {
+		return fmt.Errorf("%s cannot be promoted: %w", m.Label, err)
 	}
 	a.addPromotion(p, m)
 	return nil
@@ -301,14 +303,8 @@ func (o Promote) fill(p *Plan, f *Facts) error {
 	}
 
 	err = f.checkPromotable(m.ID)
-	if m.Learner && f.dataDiffers() {
-		err = errors.New("the learner may have copied corrupt data, because the members have different data or the CORRUPT alarm is active: " +
-			"remove the learner with " + f.memberCommand("remove", memberArg(m)) + ", and add it again once the cluster is repaired")
-	}
-	if err == nil && m.Unreached && len(f.healthyVoters()) < cluster.QuorumSize(f.voterCount()+1) {
-		// etcd's own check is not enough, because on an idle cluster it considers even a dead learner to have
-		// caught up.
-		err = errors.New("the quorum would depend on it, and it is unknown whether it is running: add its client URL to the endpoints")
+	if err == nil || (m.Learner && f.dataDiffers()) {
+		err = f.checkUnwatchedLearner(m)
 	}
 	if err != nil {
 		return fmt.Errorf("%s cannot be promoted: %w", f.describeMember(m), err)
@@ -316,5 +312,20 @@ func (o Promote) fill(p *Plan, f *Facts) error {
 
 	f.warnOfUncompared(p)
 	p.addStep(PromoteMember, m, "give "+m.Label+" its vote").unreached = m.Unreached
+	return nil
+}
+
+// checkUnwatchedLearner returns an error if a learner that started before this operation may be corrupt, or may be dead
+// although the quorum would need it.
+func (f *Facts) checkUnwatchedLearner(m *cluster.Member) error {
+	switch {
+	case f.dataDiffers():
+		return errors.New("the learner may have copied corrupt data, because the members have different data or the CORRUPT alarm is active: " +
+			"remove the learner with " + f.memberCommand("remove", memberArg(m)) + ", and add it again once the cluster is repaired")
+	case m.Unreached && len(f.healthyVoters()) < cluster.QuorumSize(f.voterCount()+1):
+		// etcd's own check is not enough, because on an idle cluster it considers even a dead learner to have
+		// caught up.
+		return errors.New("the quorum would depend on it, and it is unknown whether it is running: add its client URL to the endpoints")
+	}
 	return nil
 }
