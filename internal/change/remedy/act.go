@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -47,26 +47,23 @@ const retryPause = time.Minute
 // Approve starts the remedy that a policy proposes, on behalf of a user. It first repeats the decision with a
 // fresh observation of the cluster, to avoid starting a job that cannot run.
 func (ctrl *Controller) Approve(ctx context.Context, name, policy, by string) (ops.Job, error) {
-	proposals := ctrl.Report(name).Proposals
-	i := slices.IndexFunc(proposals, func(p Proposal) bool { return p.Policy.Name == policy })
-	if i < 0 {
+	p, proposed := lists.Find(ctrl.Report(name).Proposals, func(p Proposal) bool { return p.Policy.Name == policy })
+	if !proposed {
 		return ops.Job{}, ErrNotProposed
 	}
-	p := proposals[i]
 	if !p.Policy.Acts() {
 		return ops.Job{}, ErrOnlyPlans
 	}
 
-	logins := ctrl.operableClusters()
-	i = slices.IndexFunc(logins, func(c config.Cluster) bool { return c.Name == name })
+	login, hasLogin := ctrl.logins()[name]
 	ctrl.mu.Lock()
 	c := ctrl.clusters[name]
 	ctrl.mu.Unlock()
-	if i < 0 || c == nil {
+	if !hasLogin || c == nil {
 		return ops.Job{}, ops.ErrNoOperations
 	}
 
-	if _, err := ctrl.confirm(ctx, &p, ctrl.readRecord(ctx, logins[i], c)); err != nil {
+	if _, err := ctrl.confirm(ctx, &p, ctrl.readRecord(ctx, login, c)); err != nil {
 		return ops.Job{}, fmt.Errorf("the remedy cannot run now: %w", err)
 	}
 
@@ -77,7 +74,7 @@ func (ctrl *Controller) Approve(ctx context.Context, name, policy, by string) (o
 	}
 	r := c.claim(&p, by)
 	ctrl.mu.Unlock()
-	return ctrl.start(context.WithoutCancel(ctx), logins[i], r)
+	return ctrl.start(context.WithoutCancel(ctx), login, r)
 }
 
 // claim records a proposal as the cluster's running remedy. The caller must hold Controller.mu.
@@ -148,12 +145,8 @@ func (ctrl *Controller) confirm(ctx context.Context, p *Proposal, record Record)
 
 // actingPolicy returns the named policy and reports whether it is allowed to change the cluster.
 func (s *Settings) actingPolicy(cluster string, labels map[string]string, name string) (config.Policy, bool) {
-	for _, p := range s.For(cluster, labels) {
-		if p.Name == name {
-			return p, p.Acts()
-		}
-	}
-	return config.Policy{}, false
+	p, exists := lists.Find(s.For(cluster, labels), func(p config.Policy) bool { return p.Name == name })
+	return p, exists && p.Acts()
 }
 
 // verifyRemedy measures the cluster after a remedy. It returns the figures, and an error unless the problem is
@@ -252,7 +245,7 @@ func (r *remedyRun) recordResult(err error, now time.Time, interval time.Duratio
 // cancelDisallowed cancels the running remedies whose policies are not allowed to act any more. Each remedy
 // finishes its current step first.
 func (ctrl *Controller) cancelDisallowed(s Settings) {
-	logins := ctrl.operableClusters()
+	logins := ctrl.logins()
 	ctrl.mu.Lock()
 	defer ctrl.mu.Unlock()
 
@@ -260,11 +253,8 @@ func (ctrl *Controller) cancelDisallowed(s Settings) {
 		if c.running == nil || c.running.jobID == "" {
 			continue
 		}
-		allows := func(login config.Cluster) bool {
-			_, acts := s.actingPolicy(name, login.Labels, c.running.proposal.Policy.Name)
-			return login.Name == name && acts
-		}
-		if !slices.ContainsFunc(logins, allows) {
+		login, hasLogin := logins[name]
+		if _, acts := s.actingPolicy(name, login.Labels, c.running.proposal.Policy.Name); !hasLogin || !acts {
 			ctrl.Jobs.Cancel(c.running.jobID)
 		}
 	}

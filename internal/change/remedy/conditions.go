@@ -9,15 +9,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
-// Conditions returns the measurements that a policy compares with its thresholds, and reports whether the
-// policy's conditions currently hold. An unknown measurement never satisfies a condition.
-func Conditions(view *fleet.View, p config.Policy) ([]Figure, bool) {
-	list, holds := evaluate(view, p)
-	return list, cluster.IsTrue(holds)
-}
-
-// evaluate is like Conditions, but distinguishes false from unknown. If any condition is known to be false,
-// the result is false even if other conditions are unknown.
+// evaluate returns the measurements that a policy compares with its thresholds, and whether the policy's conditions
+// hold. If any condition is known to be false, the result is false even if other conditions are unknown.
 func evaluate(view *fleet.View, p config.Policy) ([]Figure, cluster.Opt[bool]) {
 	parts := []cluster.Opt[bool]{triggered(view, p.Trigger)}
 	list := make([]Figure, 0, len(p.When.All))

@@ -145,10 +145,7 @@ func (ctrl *Controller) nextDecision(latest time.Time) time.Time {
 // other cluster unless a remedy is still running on it.
 func (ctrl *Controller) decide(views []fleet.View, s Settings, now time.Time) {
 	var events []store.Event
-	hasLogin := map[string]bool{}
-	for _, login := range ctrl.operableClusters() {
-		hasLogin[login.Name] = true
-	}
+	logins := ctrl.logins()
 
 	ctrl.mu.Lock()
 	current := map[string]*clusterState{}
@@ -160,12 +157,13 @@ func (ctrl *Controller) decide(views []fleet.View, s Settings, now time.Time) {
 		}
 		current[name] = c
 
-		if !hasLogin[name] { // Without credentials the cached record cannot be refreshed, so drop it.
+		_, hasLogin := logins[name]
+		if !hasLogin { // Without credentials the cached record cannot be refreshed, so drop it.
 			c.record, c.recordReadAt = Record{}, time.Time{}
 		}
 
 		record, before := c.record, c.report
-		record.noCredentials = !hasLogin[name]
+		record.noCredentials = !hasLogin
 		record.Busy = c.running != nil || ctrl.Jobs != nil && ctrl.Jobs.Busy(name)
 		c.report = c.tracker.Next(&views[i], record, s, now)
 		events = append(events, newEvents(&before, &c.report, now)...)
@@ -186,7 +184,7 @@ func (ctrl *Controller) decide(views []fleet.View, s Settings, now time.Time) {
 
 // startDueWork starts the remedies that are due and refreshes outdated records.
 func (ctrl *Controller) startDueWork(ctx context.Context, s Settings, now time.Time) {
-	logins := ctrl.operableClusters()
+	logins := ctrl.logins()
 	ctrl.mu.Lock()
 	defer ctrl.mu.Unlock()
 
@@ -207,12 +205,19 @@ func (ctrl *Controller) startDueWork(ctx context.Context, s Settings, now time.T
 	}
 }
 
-// operableClusters returns the clusters that have operations credentials.
-func (ctrl *Controller) operableClusters() []config.Cluster {
+// logins returns the clusters that have operations credentials, by name.
+func (ctrl *Controller) logins() map[string]config.Cluster {
 	if ctrl.Clusters == nil {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(ctrl.Clusters()), func(c config.Cluster) bool { return !c.Operations.Enabled })
+
+	logins := map[string]config.Cluster{}
+	for _, c := range ctrl.Clusters() {
+		if c.Operations.Enabled {
+			logins[c.Name] = c
+		}
+	}
+	return logins
 }
 
 // idleRecordMaxAge is how often a cluster's [Record] (its remedy history and lock) is read while no decision

@@ -64,8 +64,8 @@ func Decide(c Case) (Proposal, bool) {
 	if c.Since.IsZero() || c.Now.Sub(c.Since) < c.Policy.When.For {
 		return Proposal{}, false
 	}
-	figures, holds := Conditions(&c.View, c.Policy)
-	if !holds {
+	figures, holds := evaluate(&c.View, c.Policy)
+	if !cluster.IsTrue(holds) {
 		return Proposal{}, false
 	}
 

@@ -38,14 +38,13 @@ func newEvents(before, r *Report, now time.Time) []store.Event {
 
 // publish logs an event and adds it to the event store.
 func (ctrl *Controller) publish(e store.Event) {
-	if e.Type == store.RemedyProposed {
+	switch e.Type {
+	case store.RemedyProposed:
 		ctrl.Logger.Info("remedy proposed",
 			"cluster", e.Cluster, "policy", e.Data["policy"], "action", e.Data["action"], "held_back_by", e.Data["held_back_by"])
-	}
-	if e.Type == store.RemedyFailed {
+	case store.RemedyFailed:
 		ctrl.Logger.Warn("remedy failed", "cluster", e.Cluster, "policy", e.Data["policy"], "reason", e.Message)
-	}
-	if e.Type == store.LockLeftBehind {
+	case store.LockLeftBehind:
 		ctrl.Logger.Warn("operation lock may be stale", "cluster", e.Cluster, "command", e.Data["command"])
 	}
 	ctrl.Events.Add(e)

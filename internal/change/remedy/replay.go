@@ -175,12 +175,10 @@ func (r *Replay) member(p store.MemberPoint, at time.Time) cluster.Member {
 	}
 
 	version, learner := "", cluster.Opt[bool]{}
-	for _, now := range r.Now.Verdict.Members {
-		if now.ID == p.ID {
-			m.Label, learner = now.Label, cluster.Known(now.Learner)
-			if now.Status != nil {
-				version = now.Status.Version
-			}
+	if now := r.Now.Verdict.Member(p.ID); now != nil {
+		m.Label, learner = now.Label, cluster.Known(now.Learner)
+		if now.Status != nil {
+			version = now.Status.Version
 		}
 	}
 	m.Learner = r.wasLearner(&m, learner, at)

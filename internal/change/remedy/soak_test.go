@@ -116,7 +116,8 @@ func (e *exporter) mended(t *testing.T, client *clientv3.Client) {
 func (e *exporter) troubled() bool {
 	view, err := e.w.View(e.t.Context(), "lab")
 	return err != nil || !view.Verdict.HasQuorum.V || slices.ContainsFunc(e.s.Policies, func(p config.Policy) bool {
-		_, there := Conditions(&view, p)
+		_, holds := evaluate(&view, p)
+		there := cluster.IsTrue(holds)
 		return there
 	})
 }
