@@ -432,14 +432,12 @@ func (r *runner) expectedDowntime(s *Step) float64 {
 // a blockedError if the wait times out.
 func (r *runner) awaitUnblocked(ctx context.Context, s *Step, cause error) error {
 	limit := time.Now().Add(r.timeouts.Settle)
-	unlock := new(Facts).quotedCommand("unlock")
 	for unblockedPolls := 0; time.Now().Before(limit); background.Sleep(ctx, pollInterval) {
 		f, err := r.client.observe(ctx)
 		if err != nil {
 			continue
 		}
 
-		unlock = f.quotedCommand("unlock")
 		m := f.Member(s.member)
 		if m == nil || cluster.IsTrue(m.Up) || f.refusesConnections(s.member) {
 			unblockedPolls++
@@ -452,7 +450,7 @@ func (r *runner) awaitUnblocked(ctx context.Context, s *Step, cause error) error
 	}
 	return blockedError{fmt.Errorf("%w, and %s has not responded since: the defragmentation may still be running, so the lock is kept; "+
 		"release it with %s once the member responds",
-		cause, s.Member, unlock)}
+		cause, s.Member, r.before.quotedCommand("unlock"))}
 }
 
 // blockedError means that a member may still be blocked by a defragmentation.

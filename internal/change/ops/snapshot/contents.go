@@ -179,23 +179,22 @@ func (c Contents) CheckPages(ctx context.Context, file, work string) error {
 	return datadir.CheckPages(ctx, database)
 }
 
-// Members returns the member list in the backup's database. A packed backup is first unpacked under work.
+// Members returns the member list in the backup's database.
 func (c Contents) Members(file, work string) ([]cluster.ListedMember, error) {
-	database, done, err := c.unpack(file, work, 0)
-	if err != nil {
-		return nil, err
-	}
-	defer done()
-	return datadir.Members(database)
+	return inspect(c.unpack, file, work, datadir.Members)
 }
 
-// Kubernetes reports whether the backup contains data written by Kubernetes. A packed backup is first
-// unpacked under work.
+// Kubernetes reports whether the backup contains data written by Kubernetes.
 func (c Contents) Kubernetes(file, work string) (bool, error) {
-	database, done, err := c.unpack(file, work, 0)
+	return inspect(c.unpack, file, work, datadir.StoresKubernetes)
+}
+
+// inspect calls read with the database that open provides under work, and cleans up afterwards.
+func inspect[T any](open func(file, work string, minFree int64) (string, func(), error), file, work string, read func(string) (T, error)) (none T, _ error) {
+	database, done, err := open(file, work, 0)
 	if err != nil {
-		return false, err
+		return none, err
 	}
 	defer done()
-	return datadir.StoresKubernetes(database)
+	return read(database)
 }

@@ -79,15 +79,8 @@ func EtcdutlIsTooOld(ctx context.Context) bool {
 // Keyspace summarises the keys in a backup. A packed backup, or the database of a running member, is first copied
 // under work.
 func (c Contents) Keyspace(file, work string) (datadir.Keyspace, error) {
-	open := c.unpack
 	if backup.InUse(file) {
-		open = c.extract
+		return inspect(c.extract, file, work, datadir.ReadKeyspace)
 	}
-
-	database, done, err := open(file, work, 0)
-	if err != nil {
-		return datadir.Keyspace{}, err
-	}
-	defer done()
-	return datadir.ReadKeyspace(database)
+	return inspect(c.unpack, file, work, datadir.ReadKeyspace)
 }

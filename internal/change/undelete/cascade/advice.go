@@ -32,7 +32,13 @@ func (p *planner) advice(objects []Object, before int64) []string {
 		}
 	}
 
-	advice = append(advice, allocationAdvice(objects)...)
+	hasAddress := func(o Object) bool {
+		return o.Resource == services && (len(o.Allocations) > 0 || o.EncryptionKey != "")
+	}
+	first := cmp.Or(strings.Join(lists.First(objects, hasAddress).Allocations, ", "), "encrypted")
+	about("a Service keeps its old address and node ports (the first: "+first+"). The API server has released them, and can give them "+
+		"to another Service until it notices, which takes up to 3 minutes", hasAddress)
+
 	for _, o := range objects {
 		if risk := p.whyRisky(o); risk != "" {
 			advice = append(advice, fmt.Sprintf("With --force, %s is restored even though %s", o.Name, risk))
@@ -71,19 +77,6 @@ func (p *planner) racesWithDiscovery() func(Object) bool {
 		}
 	}
 	return func(o Object) bool { return isOwner[o.Key] && len(o.Owners) > 0 && p.awaitsCRD(o) }
-}
-
-// allocationAdvice warns that restored Services keep their old addresses and node ports, which the API server
-// may reassign.
-func allocationAdvice(objects []Object) []string {
-	found := lists.Filter(objects, func(o Object) bool {
-		return o.Resource == services && (len(o.Allocations) > 0 || o.EncryptionKey != "")
-	})
-	if len(found) == 0 {
-		return nil
-	}
-	return []string{fmt.Sprintf("For %s: a Service keeps its old address and node ports (the first: %s). The API server has released them, and can give them "+
-		"to another Service until it notices, which takes up to 3 minutes", listNames(found), cmp.Or(strings.Join(found[0].Allocations, ", "), "encrypted"))}
 }
 
 // possibleEncryptedDependents returns the encrypted objects that may have been dependents of the restored objects:
