@@ -62,7 +62,7 @@ var thisHost = subject{name: ThisHost, checks: slices.Concat([]Check{
 	},
 	{
 		ID: NoAcceptedCertificate, Meaning: "A member requires a client certificate but accepts none of those on its host.", Needs: onHostOnly,
-		Runbook: "etcd-permissions#certificate-authentication",
+		Runbook: "security#certificate-authentication",
 		Steps: fixedStep("Specify a client certificate. If the member's CA file does not contain its clients' CA, "+
 			"restore the right file instead and restart the member:", "etcd-monitor diagnose --cert=FILE --key=FILE"),
 	},

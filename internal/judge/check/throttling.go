@@ -25,7 +25,7 @@ const (
 // a remark, and alerts list it after any causes in etcd.
 var monitorThrottled = Check{
 	ID: MonitorThrottled, Meaning: "The exporter's own CPU limit is throttling it enough to explain slow probes.", Needs: []Source{ClientAPI},
-	Traits: Advisory, Thresholds: []string{config.ThresholdMaxLatency}, Runbook: "tuning#cpu-limit",
+	Traits: Advisory, Thresholds: []string{config.ThresholdMaxLatency}, Runbook: "performance#cpu-limit",
 	Limits: fmt.Sprintf("Throttling must explain slow probes in %d metrics intervals, spread over at least %s.",
 		minThrottledIntervals, display.Duration(minThrottledSpan)),
 	NoAlert: "It does not affect etcd's clients. If a latency alert fires, it reports this finding as a possible cause.",
