@@ -60,13 +60,10 @@ func CompactionOf(digests []Digest) Opt[Compaction] {
 		}
 	}
 
-	if !reported {
-		return Opt[Compaction]{}
-	}
 	if perSecond > 0 {
 		c.Interval = seconds(1 / perSecond)
 	}
-	return Known(c)
+	return KnownIf(c, reported)
 }
 
 func fromUnix(unix float64) time.Time { return time.Unix(int64(unix), 0) }

@@ -3,6 +3,8 @@ package cluster
 import (
 	"slices"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // Digest is the subset of a member's /metrics that etcd-monitor keeps. Metrics are stored under
@@ -45,6 +47,10 @@ type DigestHistogram struct {
 	Sum     float64
 }
 
+func (h DigestHistogram) isSameSeries(other DigestHistogram) bool {
+	return h.Name == other.Name && slices.Equal(h.Labels, other.Labels)
+}
+
 // DigestBucket is a histogram bucket. It counts the observations that took Upper seconds or less.
 type DigestBucket struct {
 	Upper float64
@@ -73,10 +79,7 @@ func (d Digest) Increase(since Digest, name string) Opt[float64] {
 func CounterIncrease(before, after Opt[float64]) Opt[float64] {
 	from, fromKnown := before.Get()
 	to, toKnown := after.Get()
-	if !fromKnown || !toKnown || to < from {
-		return Opt[float64]{}
-	}
-	return Known(to - from)
+	return KnownIf(to-from, fromKnown && toKnown && to >= from)
 }
 
 // DigestIncrease is how much a histogram grew between two digests.
@@ -95,12 +98,7 @@ func (d Digest) HistogramIncrease(since Digest, name string) DigestIncrease {
 		if after.Name != name {
 			continue
 		}
-		var before DigestHistogram
-		for _, h := range since.Histograms {
-			if h.Name == name && slices.Equal(h.Labels, after.Labels) {
-				before = h
-			}
-		}
+		before := lists.First(since.Histograms, after.isSameSeries)
 		if after.Count >= before.Count {
 			increase.add(before, after)
 		}

@@ -92,7 +92,7 @@ func FuzzLabels(f *testing.F) {
 	f.Add(strings.Repeat("x", 64), strings.Repeat("x", 65), "", uint64(0xffffffffffffffff), uint64(0xfffffffffffffff0))
 	f.Fuzz(func(t *testing.T, one, two, three string, a, b uint64) {
 		members := []Member{{ID: ID(a), Listed: true}, {ID: ID(b)}, {ID: ID(b ^ 1), Listed: true}, {ID: ID(b)}}
-		members = assignLabels(members, map[ID]string{ID(a): one, ID(b): two, ID(b ^ 1): three})
+		assignLabels(members, map[ID]string{ID(a): one, ID(b): two, ID(b ^ 1): three})
 		seen := map[string]bool{}
 		for _, m := range members {
 			if seen[m.Label] || m.Label == "" || len(m.Label) > maxLabelLen || !utf8.ValidString(m.Label) {

@@ -1,5 +1,11 @@
 package cluster
 
+import (
+	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
+)
+
 // Hash is the hash of a member's keyspace, as HashKV returns it.
 type Hash struct {
 	Member   ID
@@ -10,19 +16,20 @@ type Hash struct {
 	CompactRevision int64
 }
 
+// isComparable reports whether both hashes cover the same revisions.
+func (h Hash) isComparable(other Hash) bool {
+	return h.Revision == other.Revision && h.CompactRevision == other.CompactRevision
+}
+
+func (h Hash) contradicts(other Hash) bool { return h.isComparable(other) && h.Hash != other.Hash }
+
 // CountComparable returns the size of the largest group of hashes that share a revision and a compact
 // revision. It returns 0 if no two hashes are comparable.
-func CountComparable(hashes []Hash) int {
-	counts := map[[2]int64]int{}
-	largest := 0
+func CountComparable(hashes []Hash) (largest int) {
 	for _, h := range hashes {
-		key := [2]int64{h.Revision, h.CompactRevision}
-		counts[key]++
-		largest = max(largest, counts[key])
-	}
-
-	if largest < 2 {
-		return 0
+		if group := lists.Count(hashes, h.isComparable); group > 1 {
+			largest = max(largest, group)
+		}
 	}
 	return largest
 }
@@ -31,21 +38,8 @@ func CountComparable(hashes []Hash) int {
 // Hashes are comparable only if both the revision and the compact revision match.
 // The result is unknown if no two hashes are comparable.
 func Diverged(hashes []Hash) Opt[bool] {
-	type revisions struct{ revision, compact int64 }
-	first := map[revisions]uint32{}
-	var diverged Opt[bool]
-	for _, h := range hashes {
-		k := revisions{h.Revision, h.CompactRevision}
-		switch f, ok := first[k]; {
-		case !ok:
-			first[k] = h.Hash
-		case f != h.Hash:
-			return Known(true)
-		default:
-			diverged = Known(false)
-		}
-	}
-	return diverged
+	isContradicted := func(h Hash) bool { return slices.ContainsFunc(hashes, h.contradicts) }
+	return KnownIf(slices.ContainsFunc(hashes, isContradicted), CountComparable(hashes) > 0)
 }
 
 // Fingerprint identifies the contents of a member's database. Members with the same data have equal

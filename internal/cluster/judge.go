@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // Judge interprets an observation. It is pure: the same observation always gives the
@@ -31,11 +33,9 @@ func Judge(o Observation) Verdict {
 	v.HasQuorum, v.QuorumUnknown = v.quorum(o, main, r, list)
 	v.Up = endpointIsUp || IsFalse(v.HasQuorum) // A response at a last address must not replace a page with nothing.
 	v.countMembers(r, list)
-	for _, e := range r.entries {
-		v.Members = append(v.Members, memberOf(e))
-	}
+	v.Members = lists.Map(r.entries, memberOf)
 	v.takeOwnNames(o, r)
-	v.Members = assignLabels(v.Members, r.names)
+	assignLabels(v.Members, r.names)
 	v.determineLeader(o, main)
 	v.noteSignsOfQuorum(o.Answers)
 	v.detectPartitions(r)
@@ -158,9 +158,7 @@ func (v *Verdict) countMembers(r roster, list chosenList) {
 
 	v.Voters, v.Learners, v.Unstarted = Known(voters), Known(learners), Known(unstarted)
 	v.QuorumSize = Known(QuorumSize(voters))
-	if upKnown {
-		v.VotersUp = Known(up)
-	}
+	v.VotersUp = KnownIf(up, upKnown)
 
 	// Leave these counts unknown if the quorum is unknown, because the reads may have failed due to a
 	// network problem on our side.

@@ -58,7 +58,7 @@ func sanitise(s string, n int) string {
 // assignLabels gives each member a label that is unique in its cluster. The label is the member's
 // name, or its ID if it has no name. A duplicate name gets the ID as a suffix. Listed members are
 // labelled first, so a replacement takes over the name of a removed member.
-func assignLabels(members []Member, names map[ID]string) []Member {
+func assignLabels(members []Member, names map[ID]string) {
 	usedLabels := map[string]bool{}
 	for _, listed := range []bool{true, false} {
 		for i := range members {
@@ -68,7 +68,6 @@ func assignLabels(members []Member, names map[ID]string) []Member {
 			}
 		}
 	}
-	return members
 }
 
 func uniqueLabel(name, id string, usedLabels map[string]bool) string {

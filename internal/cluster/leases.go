@@ -11,18 +11,14 @@ import (
 // include the expired ones. The cluster has at least that many. It is unknown once the member has caught up through a
 // raft snapshot, which moves neither counter.
 func NetLeases(d Digest) Opt[float64] {
-	if d.Value(DigestSnapshotsReceived).Or(0) > 0 {
-		return Opt[float64]{}
-	}
-	return grantedMinusRevoked(d)
+	net, known := grantedMinusRevoked(d)
+	return KnownIf(net, known && d.Value(DigestSnapshotsReceived).Or(0) == 0)
 }
 
-func grantedMinusRevoked(d Digest) Opt[float64] {
-	revoked, known := d.Value(DigestLeasesRevoked).Get()
-	if !known {
-		return Opt[float64]{}
-	}
-	return Map(d.Value(DigestLeasesGranted), func(granted float64) float64 { return granted - revoked })
+func grantedMinusRevoked(d Digest) (net float64, known bool) {
+	granted, hasGranted := d.Value(DigestLeasesGranted).Get()
+	revoked, hasRevoked := d.Value(DigestLeasesRevoked).Get()
+	return granted - revoked, hasGranted && hasRevoked
 }
 
 // LeaseBalance follows how the number of leases changes, across the members' restarts. etcd has no metric for the number
@@ -52,7 +48,7 @@ func (b *LeaseBalance) Follow(digests map[ID]Digest) (restarted, gap bool) {
 	var estimates []float64
 	newProcesses := map[ID]float64{}
 	for id, d := range digests {
-		net, known := grantedMinusRevoked(d).Get()
+		net, known := grantedMinusRevoked(d)
 		last, seen := b.members[id]
 		if !known || d.At.Before(last.at) {
 			continue

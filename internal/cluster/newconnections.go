@@ -29,10 +29,7 @@ func AcceptsConnections(v *Verdict, connections NewConnections) Opt[bool] {
 		}
 	}
 
-	if refusingVoters > 0 && v.Voters == Known(refusingVoters+unavailableVoters) {
-		return Known(false)
-	}
-	return Opt[bool]{}
+	return KnownIf(false, refusingVoters > 0 && v.Voters == Known(refusingVoters+unavailableVoters))
 }
 
 // HandshakeFails reports whether we have no connection to the member because the TLS handshake

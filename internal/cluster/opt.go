@@ -10,6 +10,14 @@ type Opt[T any] struct {
 // Known returns an Opt that holds v.
 func Known[T any](v T) Opt[T] { return Opt[T]{V: v, OK: true} }
 
+// KnownIf returns an Opt that holds v if the condition is true, and is unknown otherwise.
+func KnownIf[T any](v T, condition bool) Opt[T] {
+	if !condition {
+		return Opt[T]{}
+	}
+	return Known(v)
+}
+
 // Get returns the value, and whether it is known.
 func (o Opt[T]) Get() (value T, known bool) { return o.V, o.OK }
 

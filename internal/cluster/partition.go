@@ -54,8 +54,6 @@ func (v *Verdict) lacksCurrentLeader(a Answer) Opt[bool] {
 		return Known(true)
 	case st.Leader == st.MemberID:
 		return Known(false)
-	case !termKnown:
-		return Opt[bool]{}
 	}
-	return Known(st.Term < term)
+	return KnownIf(st.Term < term, termKnown)
 }

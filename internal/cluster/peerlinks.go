@@ -62,10 +62,7 @@ func ConnectedPeers(before, after Digest) (peers []ID) {
 // running members. So does every member while there is no leader, because they all ask for votes.
 func HeardFrom(before, after Digest, peer ID) Opt[bool] {
 	bytes, known := CounterIncrease(before.byPeer(DigestBytesFromPeer)[peer], after.byPeer(DigestBytesFromPeer)[peer]).Get()
-	if !known {
-		return Opt[bool]{}
-	}
-	return Known(bytes > 0)
+	return KnownIf(bytes > 0, known)
 }
 
 // LacksLink reports whether a member lists active or lost peers, but not this one as active.

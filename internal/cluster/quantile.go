@@ -4,6 +4,8 @@ import (
 	"maps"
 	"math"
 	"slices"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // MinLatencySamples is the number of samples needed to compute all quantiles of a Latency.
@@ -108,16 +110,7 @@ func interpolateQuantile(q float64, i DigestIncrease) float64 {
 // SinceStart estimates quantile q over all of the histogram's observations since the member
 // started.
 func (d Digest) SinceStart(q float64, histogram string) Opt[float64] {
-	for _, h := range d.Histograms {
-		if h.Name != histogram {
-			continue
-		}
-
-		start := DigestHistogram{Buckets: slices.Clone(h.Buckets)}
-		for i := range start.Buckets {
-			start.Buckets[i].Count = 0
-		}
-		return QuantileBetween(q, start, h)
-	}
-	return Opt[float64]{}
+	h := lists.First(d.Histograms, func(h DigestHistogram) bool { return h.Name == histogram })
+	all := IncreaseBetween(DigestHistogram{}, h)
+	return KnownIf(interpolateQuantile(q, all), all.Count >= minP99Samples)
 }

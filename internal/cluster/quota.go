@@ -50,8 +50,5 @@ func QuotaOf(st *Status, metrics Opt[float64], configured int64) Opt[Quota] {
 	if bytes, known := metrics.Get(); known {
 		return Known(Quota{bytes, QuotaFromMetrics})
 	}
-	if configured > 0 {
-		return Known(Quota{float64(configured), QuotaFromConfig})
-	}
-	return Opt[Quota]{}
+	return KnownIf(Quota{float64(configured), QuotaFromConfig}, configured > 0)
 }

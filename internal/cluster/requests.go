@@ -1,8 +1,9 @@
 package cluster
 
 import (
-	"slices"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // The kinds of client request. They are the first label of the histogram DigestRequestDuration.
@@ -40,12 +41,7 @@ type RequestLatency struct {
 // member's request histograms. If that reading lacks the histogram, all its requests are new, because etcd
 // creates a series with its first request.
 func RequestLatencyBetween(earlier []DigestHistogram, current DigestHistogram) RequestLatency {
-	var before DigestHistogram
-	for _, h := range earlier {
-		if slices.Equal(h.Labels, current.Labels) {
-			before = h
-		}
-	}
+	before := lists.First(earlier, current.isSameSeries)
 	return RequestLatency{Op: current.Labels[0], Source: current.Labels[1], Durations: IncreaseBetween(before, current)}
 }
 
@@ -69,8 +65,5 @@ func (l RequestLatency) Slow() int {
 // Unlike a quantile of probes, it needs no minimum count. These are all the requests, not a sample, and a
 // client that waits for each response sends the fewest when they are slowest.
 func (l RequestLatency) Quantile(q float64) Opt[float64] {
-	if l.Durations.Count == 0 {
-		return Opt[float64]{}
-	}
-	return Known(interpolateQuantile(q, l.Durations))
+	return KnownIf(interpolateQuantile(q, l.Durations), l.Durations.Count > 0)
 }

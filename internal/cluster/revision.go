@@ -95,20 +95,16 @@ func (m RevisionMark) Unconfirmed() bool { return m.unconfirmed }
 // such finding and the last round was inconclusive, the result is unknown.
 func (m RevisionMark) WentBack() Opt[bool] {
 	_, found := m.Finding(0)
-	if !found && (m.unconfirmed || len(m.Read) == 0) {
-		return Opt[bool]{}
-	}
-	return Known(found)
+	conclusive := !m.unconfirmed && len(m.Read) > 0
+	return KnownIf(found, found || conclusive)
 }
 
 // Differs reports whether the member's data was found to have diverged. If there is no such finding
 // and the last round could not compare the member, the result is unknown.
 func (m RevisionMark) Differs(member ID) Opt[bool] {
 	_, found := m.Finding(member)
-	if member == 0 || !found && (m.unconfirmed || m.singleVoterRead || !slices.Contains(m.Read, member)) {
-		return Opt[bool]{}
-	}
-	return Known(found)
+	compared := !m.unconfirmed && !m.singleVoterRead && slices.Contains(m.Read, member)
+	return KnownIf(found, member != 0 && (found || compared))
 }
 
 // Next applies one round's RevisionCheck and returns the updated high-water mark and any new

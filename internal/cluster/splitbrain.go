@@ -85,20 +85,15 @@ func twoLeaderships(o Observation, main ID) bool {
 // stableClaim returns the endpoint's leader and term, and whether linearizable reads confirmed the
 // same values in both passes.
 func stableClaim(o Observation, first Answer) (Claim, bool) {
-	c, ok := first.Claim()
-	if !ok {
-		return Claim{}, false
-	}
-	second, ok := recheckOf(o, first.Endpoint)
-	if !ok {
-		return Claim{}, false
-	}
-	c2, ok := second.Claim()
-	return c, ok && c == c2 && second.Identity() == first.Identity()
+	second := recheckOf(o, first.Endpoint)
+	before, claimedBefore := first.Claim()
+	after, claimedAfter := second.Claim()
+	return before, claimedBefore && claimedAfter && before == after && second.Identity() == first.Identity()
 }
 
-func recheckOf(o Observation, endpoint string) (Answer, bool) {
-	return lists.Find(o.Second, func(a Answer) bool { return a.Endpoint == endpoint })
+// recheckOf returns the endpoint's answer in the second pass, which is empty if it was not asked again.
+func recheckOf(o Observation, endpoint string) Answer {
+	return lists.First(o.Second, func(a Answer) bool { return a.Endpoint == endpoint })
 }
 
 // historyForked reports whether a linearizable read in the second pass returned an older revision than a read
@@ -125,8 +120,8 @@ func servedOlderRevision(o Observation, a, b Answer) bool {
 	if a.Endpoint == b.Endpoint || a.Identity().Cluster != b.Identity().Cluster {
 		return false
 	}
-	second, ok := recheckOf(o, b.Endpoint)
-	if !ok || second.Identity() != b.Identity() || a.Read.Outcome != ReadServed || second.Read.Outcome != ReadServed {
+	second := recheckOf(o, b.Endpoint)
+	if second.Identity() != b.Identity() || a.Read.Outcome != ReadServed || second.Read.Outcome != ReadServed {
 		return false
 	}
 

@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -19,7 +20,7 @@ func (m *monitor) detectKubernetes(ctx context.Context) {
 	detected := m.observer.Kubernetes(ctx)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.kubernetes = lastKnown(m.kubernetes, detected)
+	m.kubernetes = cmp.Or(detected, m.kubernetes)
 }
 
 // compaction returns the compaction activity of a cluster that Kubernetes uses. The result is

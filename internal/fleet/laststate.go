@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
@@ -28,11 +29,11 @@ type memberState struct {
 	version   string // "" until it is known
 }
 
-// next returns the state after one more round.
+// next returns the state after one more round. An unknown value is the zero Opt, so cmp.Or keeps the last known one.
 func (s lastState) next(v cluster.Verdict) lastState {
-	s.up = lastKnown(s.up, isResponding(&v))
-	s.split.ClusterID = lastKnown(s.split.ClusterID, v.SplitBrain.ClusterID)
-	s.split.Leaders = lastKnown(s.split.Leaders, v.SplitBrain.Leaders)
+	s.up = cmp.Or(isResponding(&v), s.up)
+	s.split.ClusterID = cmp.Or(v.SplitBrain.ClusterID, s.split.ClusterID)
+	s.split.Leaders = cmp.Or(v.SplitBrain.Leaders, s.split.Leaders)
 	if alarms, reported := alarmsOf(v); reported {
 		s.alarms = alarms
 	}
@@ -43,7 +44,7 @@ func (s lastState) next(v cluster.Verdict) lastState {
 		before := s.members[m.ID]
 		current := memberState{
 			label: m.Label, started: before.started || m.Started, version: before.version,
-			up: lastKnown(before.up, m.Up), partition: lastKnown(before.partition, m.Partition),
+			up: cmp.Or(m.Up, before.up), partition: cmp.Or(m.Partition, before.partition),
 		}
 		if m.Status != nil {
 			current.version = cmp.Or(m.Status.Version, current.version)
@@ -67,17 +68,8 @@ func (s lastState) next(v cluster.Verdict) lastState {
 // process left them too little time. Survivors at their last addresses are no sign of recovery either.
 func isResponding(v *cluster.Verdict) cluster.Opt[bool] {
 	onlyAtLastAddresses := cluster.IsFalse(v.HasQuorum) && len(v.ClusterIDs) == 0
-	if onlyAtLastAddresses || !v.Up && v.QuorumUnknown == cluster.UnknownDeadlineTooShort {
-		return cluster.Opt[bool]{}
-	}
-	return cluster.Known(v.Up)
-}
-
-func lastKnown[T any](before, current cluster.Opt[T]) cluster.Opt[T] {
-	if current.OK {
-		return current
-	}
-	return before
+	tooLittleTime := !v.Up && v.QuorumUnknown == cluster.UnknownDeadlineTooShort
+	return cluster.KnownIf(v.Up, !onlyAtLastAddresses && !tooLittleTime)
 }
 
 // alarmsOf returns the active alarms. The second result is false if no member returned its alarm
@@ -146,12 +138,8 @@ func (t transition) memberEvents() []event {
 
 // downReason returns the failure reason of the member's first failed endpoint. Without one, the leader cannot reach it.
 func (t transition) downReason(label string) cluster.Reason {
-	for _, f := range t.after.Failed {
-		if f.Member == label {
-			return f.Failure.Reason
-		}
-	}
-	return cluster.ReasonUnreachable
+	failed := lists.First(t.after.Failed, func(f cluster.EndpointFailure) bool { return f.Member == label })
+	return cmp.Or(failed.Failure.Reason, cluster.ReasonUnreachable)
 }
 
 func (t transition) alarmEvents() []event {

@@ -79,10 +79,8 @@ func (t *leaseTracker) inherit(old *leaseTracker) {
 func (t *leaseTracker) since(cutoff time.Time) cluster.Opt[float64] {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if !t.balance.At.After(cutoff) {
-		return cluster.Opt[float64]{}
-	}
-	return cluster.Map(t.base, func(base float64) float64 { return max(base+t.balance.Change, 0) })
+	base, listed := t.base.Get()
+	return cluster.KnownIf(max(base+t.balance.Change, 0), listed && t.balance.At.After(cutoff))
 }
 
 func (t *leaseTracker) listing() bool {

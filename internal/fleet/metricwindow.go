@@ -151,12 +151,7 @@ func (r *metricWindows) record(id cluster.ID, digest cluster.Digest, fromMonitor
 
 // minOpt returns the smaller of two values. The result is unknown if either value is unknown.
 func minOpt(a, b cluster.Opt[float64]) cluster.Opt[float64] {
-	x, xKnown := a.Get()
-	y, yKnown := b.Get()
-	if !xKnown || !yKnown {
-		return cluster.Opt[float64]{}
-	}
-	return cluster.Known(min(x, y))
+	return cluster.KnownIf(min(a.Or(0), b.Or(0)), a.OK && b.OK)
 }
 
 // retain drops the readings of members that are not in the map.
@@ -203,10 +198,7 @@ func (w *metricWindow) usage() Usage {
 	seconds := last.at.Sub(base.at).Seconds()
 	rate := func(from, to cluster.Opt[float64]) cluster.Opt[float64] {
 		increase, known := cluster.CounterIncrease(from, to).Get()
-		if !known || seconds <= 0 {
-			return cluster.Opt[float64]{}
-		}
-		return cluster.Known(increase / seconds)
+		return cluster.KnownIf(increase/seconds, known && seconds > 0)
 	}
 	u := Usage{
 		Requests: rate(base.requests, last.requests), Failures: rate(base.failures, last.failures), CPU: rate(base.cpu, last.cpu),

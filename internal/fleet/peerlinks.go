@@ -110,10 +110,7 @@ func (l *peerLinks) heard(member cluster.ID, since time.Time, leaderless bool) c
 		disconnected = disconnected || lost
 	}
 
-	if !missed && !connected && !disconnected {
-		return cluster.Opt[bool]{}
-	}
-	return cluster.Known(connected && !missed)
+	return cluster.KnownIf(connected && !missed, missed || connected || disconnected)
 }
 
 // unheardByLeader returns the members that the leader has lost. Other members are no witnesses for a member that we

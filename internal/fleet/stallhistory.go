@@ -158,10 +158,6 @@ func (hist *stallHistory) leasesExpired(since time.Time, d cluster.Digest) clust
 	if len(hist.samples) == 0 {
 		return cluster.Opt[int]{}
 	}
-	from, knownFrom := hist.sampleBefore(since).leases.Get()
-	to, knownTo := d.Value(cluster.DigestLeasesExpired).Get()
-	if !knownFrom || !knownTo || to < from {
-		return cluster.Opt[int]{}
-	}
-	return cluster.Known(int(to - from))
+	expired, known := cluster.CounterIncrease(hist.sampleBefore(since).leases, d.Value(cluster.DigestLeasesExpired)).Get()
+	return cluster.KnownIf(int(expired), known)
 }

@@ -171,10 +171,7 @@ func (s *stallTracker) leasesExpired(since time.Time, digests map[cluster.ID]clu
 		n, known := hist.leasesExpired(since, digests[id]).Get()
 		sum, complete = sum+n, complete && known
 	}
-	if sum == 0 && !complete {
-		return cluster.Opt[int]{}
-	}
-	return cluster.Known(sum)
+	return cluster.KnownIf(sum, sum > 0 || complete)
 }
 
 // monitorStalls checks for stalls after each delayed read and each metrics refresh, until ctx ends.
@@ -303,12 +300,9 @@ func (m *monitor) reportStalls(ctx context.Context, sched Schedule, newStalls []
 
 // stallEvent builds the event for a stall, omitting attributes whose value is unknown.
 func stallEvent(s cluster.Stall, member string, voters cluster.Opt[int]) event {
-	attrs := []slog.Attr{slog.Float64("seconds", s.Length.Round(time.Millisecond).Seconds()), slog.String("cause", string(s.Cause))}
-	if elected, known := s.Election.Get(); known {
-		attrs = append(attrs, slog.Bool("election", elected))
-	}
-	if n, known := s.LeasesExpired.Get(); known {
-		attrs = append(attrs, slog.Int("leases_expired", n))
+	attrs := []slog.Attr{
+		slog.Float64("seconds", s.Length.Round(time.Millisecond).Seconds()), slog.String("cause", string(s.Cause)),
+		optAttr("election", s.Election), optAttr("leases_expired", s.LeasesExpired),
 	}
 
 	if voters == cluster.Known(1) { // Nobody can replace the only voter, so the message omits elections.
@@ -358,8 +352,5 @@ func (t *termTracker) record(v *cluster.Verdict) {
 func (t *termTracker) changed(since time.Time, current cluster.Opt[uint64]) cluster.Opt[bool] {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if _, known := current.Get(); !known {
-		return cluster.Opt[bool]{}
-	}
-	return cluster.Known(t.newest.After(t.first) && t.newest.After(since.Add(-time.Second)))
+	return cluster.KnownIf(t.newest.After(t.first) && t.newest.After(since.Add(-time.Second)), current.OK)
 }

@@ -146,14 +146,10 @@ func served(resp *pb.RangeResponse, took time.Duration) cluster.Read {
 			Reason: cluster.ReasonInvalid, Text: problem, After: took,
 		}}
 	}
-	r := cluster.Read{
-		Outcome: cluster.ReadServed, Took: took, Term: h.GetRaftTerm(),
+	return cluster.Read{
+		Outcome: cluster.ReadServed, Took: took, Term: h.GetRaftTerm(), Revision: cluster.KnownIf(h.GetRevision(), h.GetRevision() > 0),
 		From: cluster.Identity{Cluster: cluster.ID(h.GetClusterId()), Member: cluster.ID(h.GetMemberId())},
 	}
-	if h.GetRevision() > 0 {
-		r.Revision = cluster.Known(h.GetRevision())
-	}
-	return r
 }
 
 // MemberList makes a serializable request for the member list: it is answered
