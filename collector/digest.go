@@ -138,12 +138,8 @@ func collectDigest(s *sink, view *fleet.View) {
 func collectSyncFloors(s *sink, view *fleet.View) {
 	for i := range view.Verdict.Members {
 		m := &view.Verdict.Members[i]
-		if floor, known := view.Disks[m.ID].WALFsyncFloor.Get(); known {
-			s.add(fsyncFloor, floor, m.Label)
-		}
-		if floor, known := view.Disks[m.ID].BackendCommitFloor.Get(); known {
-			s.add(commitFloor, floor, m.Label)
-		}
+		addOptionalNumber(s, fsyncFloor, view.Disks[m.ID].WALFsyncFloor, m.Label)
+		addOptionalNumber(s, commitFloor, view.Disks[m.ID].BackendCommitFloor, m.Label)
 	}
 }
 

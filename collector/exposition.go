@@ -60,17 +60,11 @@ func (e *Exporter) buildExposition(views []fleet.View, includeSelf bool, format 
 	wg.Wait()
 	if format.FormatType() == expfmt.TypeOpenMetrics {
 		untypeClashingCounters(self)
+		x.eofMarker = []byte("# EOF\n")
 	}
 	x.families = append(x.families, encodeFamilies(self, format, log)...)
 	slices.SortFunc(x.families, func(a, b encodedFamily) int { return cmp.Compare(a.name, b.name) })
 
-	var end bytes.Buffer
-	if c, ok := expfmt.NewEncoder(&end, format).(expfmt.Closer); ok {
-		if err := c.Close(); err != nil {
-			log.Error("cannot finish encoding the metrics", "err", err)
-		}
-	}
-	x.eofMarker = end.Bytes()
 	return x
 }
 
@@ -98,17 +92,12 @@ func encodeFamilies(families []*dto.MetricFamily, format expfmt.Format, log *slo
 	var buf bytes.Buffer
 	enc := expfmt.NewEncoder(&buf, format)
 	out := make([]encodedFamily, 0, len(families))
-	ends := make([]int, 0, len(families)) // store offsets, because the buffer may be reallocated
 	for _, f := range families {
+		buf.Reset()
 		if err := enc.Encode(f); err != nil {
 			log.Error("cannot encode metric", "metric", f.GetName(), "err", err)
 		}
-		out, ends = append(out, encodedFamily{name: f.GetName()}), append(ends, buf.Len())
-	}
-	start := 0
-	for i, end := range ends {
-		out[i].plain = buf.Bytes()[start:end]
-		start = end
+		out = append(out, encodedFamily{name: f.GetName(), plain: bytes.Clone(buf.Bytes())})
 	}
 	return out
 }

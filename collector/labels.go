@@ -67,25 +67,20 @@ var clusterInfo = gauge("etcd_monitor_cluster_info",
 // clusters. It returns nil if there are none. Labels listed in the keep argument are omitted, because the
 // sink adds them to every series.
 func clusterInfoFamily(views []fleet.View, keep []string) *family {
-	names := map[string]bool{}
+	var names []string
 	for i := range views {
-		for name := range views[i].Labels {
-			names[name] = true
-		}
-		// Include the other clusters' label names, even if this scrape covers only one cluster.
-		for _, name := range views[i].LabelNames {
-			names[name] = true
-		}
+		names = slices.AppendSeq(names, maps.Keys(views[i].Labels))
+		names = append(names, views[i].LabelNames...) // those of other clusters, if this scrape covers only one
 	}
 	if len(names) == 0 {
 		return nil
 	}
 
-	for _, name := range keep {
-		delete(names, name)
-	}
+	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(keep, name) })
+	slices.Sort(names)
+
 	f := *clusterInfo
-	f.labels = append(slices.Clone(f.labels), slices.Sorted(maps.Keys(names))...)
+	f.labels = slices.Concat(f.labels, slices.Compact(names))
 	return &f
 }
 

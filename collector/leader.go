@@ -1,6 +1,9 @@
 package collector
 
-import "github.com/etcd-monitor/etcd-monitor/internal/fleet"
+import (
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
+)
 
 var (
 	hasLeader = gauge("etcd_monitor_cluster_has_leader",
@@ -24,8 +27,6 @@ func collectLeader(s *sink, view *fleet.View) {
 	addOptionalBool(s, hasLeader, v.HasLeader)
 	addOptionalNumber(s, leaderClaims, v.LeaderClaims)
 	s.add(leaderChanges, float64(view.Track.LeaderChanges))
-	if since, known := view.Track.LeaderSince.Get(); known {
-		s.add(leaderSince, unixSeconds(since))
-	}
+	addOptionalNumber(s, leaderSince, cluster.Map(view.Track.LeaderSince, unixSeconds))
 	addOptionalNumber(s, clusterTerm, v.Term)
 }

@@ -1,6 +1,8 @@
 package collector
 
 import (
+	"time"
+
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
@@ -49,6 +51,13 @@ var (
 		"Number of endpoints in use that were found through DNS or a target file.", "cluster", "source")
 	membershipChanges = counter("etcd_monitor_cluster_membership_changes_total",
 		"Observed changes to the member list: members added, removed or promoted.", "cluster")
+	keyCountDrop = gauge("etcd_monitor_cluster_keys_fell",
+		"Number of keys lost in the latest sharp drop in the key count. Reported for 15 minutes after the drop; otherwise 0. "+
+			"Absent if the members' own metrics are not read.", "cluster")
+	leases = gauge("etcd_monitor_cluster_leases",
+		"Number of leases. They are listed at the start and after a member's restart, at most hourly, and followed through the members' counters. "+
+			"Absent if etcd refuses to list them, if no member's own metrics are read, "+
+			"or until the next listing if all that are read have loaded a raft snapshot.", "cluster")
 )
 
 var memberFamilies = []*family{
@@ -72,8 +81,8 @@ func collectMembers(s *sink, view *fleet.View) {
 	s.add(membershipChanges, float64(view.Track.MembershipChanges))
 	collectNewConnections(s, view)
 	collectStalls(s, view)
-	collectKeyCountDrop(s, view)
-	collectLeases(s, view)
+	addOptionalNumber(s, keyCountDrop, view.KeysLost)
+	addOptionalNumber(s, leases, view.Leases)
 	collectLabels(s, view)
 	if d := view.Discovery; d != nil {
 		s.add(discoverySuccess, boolToFloat(d.OK), d.Source)
@@ -96,9 +105,7 @@ func collectMember(s *sink, m *cluster.Member) {
 		addOptionalBool(s, memberDowngrade, st.DowngradeEnabled, m.Label)
 		version, storage = st.Version, st.StorageVersion
 	}
-	if took, known := m.RoundTrip().Get(); known {
-		s.add(memberRTT, took.Seconds(), m.Label)
-	}
+	addOptionalNumber(s, memberRTT, cluster.Map(m.RoundTrip(), time.Duration.Seconds), m.Label)
 	s.add(memberInfo, 1, m.Label, m.ID.String(), m.ClusterID.String(), version, storage)
 	for _, p := range m.Permissions {
 		s.add(memberPermitted, boolToFloat(p.Allowed), m.Label, p.RPC)

@@ -4,7 +4,6 @@ import (
 	"maps"
 	"sync"
 	"time"
-	"unicode/utf8"
 
 	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
@@ -64,62 +63,39 @@ type probeStats struct {
 // NewProbes returns an empty Probes.
 func NewProbes() *Probes { return &Probes{clusters: map[string]map[probeKey]*probeStats{}} }
 
-// probeStats returns the statistics for a member and operation, creating them if necessary. It returns nil
-// if an argument is not valid UTF-8, which cannot happen with sanitised labels. The caller must hold p.mu.
-func (p *Probes) probeStats(clusterName, member, op string) *probeStats {
-	k := probeKey{member, op}
-	if stats := p.clusters[clusterName][k]; stats != nil {
-		return stats
+// Record counts a probe. It also records the latency of one that was answered or timed out.
+func (p *Probes) Record(clusterName, member, op string, took time.Duration, failure cluster.Reason) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+
+	stats := p.statsOf(clusterName, probeKey{member, op})
+	if failure == "" {
+		stats.answered++
+	} else {
+		stats.errors[failure]++
 	}
-	if !utf8.ValidString(clusterName) || !utf8.ValidString(member) || !utf8.ValidString(op) {
-		return nil
+	if failure != "" && failure != cluster.ReasonTimeout {
+		return
 	}
+
+	if stats.latency == nil {
+		stats.latency = newLatencyHistogram()
+		// Initialise the counter for timeouts, the most likely error. If the series did not start at 0, rate()
+		// would miss the first timeout.
+		stats.errors[cluster.ReasonTimeout] += 0
+	}
+	stats.latency.Observe(took.Seconds())
+}
+
+// statsOf returns the statistics for a member and operation, creating them if necessary. The caller must hold p.mu.
+func (p *Probes) statsOf(clusterName string, k probeKey) *probeStats {
 	if p.clusters[clusterName] == nil {
 		p.clusters[clusterName] = map[probeKey]*probeStats{}
 	}
-	stats := &probeStats{errors: map[cluster.Reason]uint64{}}
-	p.clusters[clusterName][k] = stats
-	return stats
-}
-
-// observe records a probe that was answered or timed out.
-func (s *probeStats) observe(waited time.Duration) {
-	if s.latency == nil {
-		s.latency = newLatencyHistogram()
-		// Initialise the counter for timeouts, the most likely error. If the series did not start at 0, rate()
-		// would miss the first timeout.
-		s.errors[cluster.ReasonTimeout] += 0
+	if p.clusters[clusterName][k] == nil {
+		p.clusters[clusterName][k] = &probeStats{errors: map[cluster.Reason]uint64{}}
 	}
-	s.latency.Observe(waited.Seconds())
-}
-
-// Observe records the latency of a probe that was answered.
-func (p *Probes) Observe(clusterName, member, op string, took time.Duration) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if stats := p.probeStats(clusterName, member, op); stats != nil {
-		stats.observe(took)
-		stats.answered++
-	}
-}
-
-// TimeOut counts a probe that timed out, and records how long it waited.
-func (p *Probes) TimeOut(clusterName, member, op string, waited time.Duration) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if stats := p.probeStats(clusterName, member, op); stats != nil {
-		stats.observe(waited)
-		stats.errors[cluster.ReasonTimeout]++
-	}
-}
-
-// Fail counts a failed probe.
-func (p *Probes) Fail(clusterName, member, op string, reason cluster.Reason) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if stats := p.probeStats(clusterName, member, op); stats != nil {
-		stats.errors[reason]++
-	}
+	return p.clusters[clusterName][k]
 }
 
 // ForgetCluster drops the series of a cluster that is no longer configured.

@@ -11,14 +11,12 @@ import (
 
 func TestProbeMetricsAreRecordedAndDeleted(t *testing.T) {
 	p := NewProbes()
-	p.Observe("prod", "m1", "read_linearizable", 3*time.Millisecond)
-	p.Observe("prod", "m1", "read_linearizable", 700*time.Millisecond)
-	p.Fail("prod", "m1", "read_linearizable", cluster.ReasonRefused)
-	p.Fail("prod", "m1", "read_linearizable", cluster.ReasonRefused)
-	p.Observe("prod", "m2", "write", time.Millisecond)
-	p.Fail("dev", "m1", "write", cluster.ReasonNoSpace)
-	p.Observe("prod", "\xff", "write", time.Millisecond) // an invalid label value is ignored
-	p.Fail("prod", "\xff", "write", cluster.ReasonOther)
+	p.Record("prod", "m1", "read_linearizable", 3*time.Millisecond, "")
+	p.Record("prod", "m1", "read_linearizable", 700*time.Millisecond, "")
+	p.Record("prod", "m1", "read_linearizable", 0, cluster.ReasonRefused)
+	p.Record("prod", "m1", "read_linearizable", 0, cluster.ReasonRefused)
+	p.Record("prod", "m2", "write", time.Millisecond, "")
+	p.Record("dev", "m1", "write", 0, cluster.ReasonNoSpace)
 
 	want := map[string]float64{
 		"duration prod m1 read_linearizable":       2,
@@ -52,14 +50,14 @@ func TestProbeMetricsAreRecordedAndDeleted(t *testing.T) {
 	}
 	compare("forgotten")
 
-	p.Observe("prod", "m1", "read_linearizable", time.Millisecond)
+	p.Record("prod", "m1", "read_linearizable", time.Millisecond, "")
 	want["duration prod m1 read_linearizable"] = 1
 	want["answered prod m1 read_linearizable"] = 1
 	want["errors prod m1 read_linearizable timeout"] = 0
 	compare("observed again")
 
 	// A timeout has a latency, but no answer.
-	p.TimeOut("prod", "m2", "write", 5*time.Second)
+	p.Record("prod", "m2", "write", 5*time.Second, cluster.ReasonTimeout)
 	want["errors prod m2 write timeout"] = 1
 	want["duration prod m2 write"] = 2
 	compare("timed out")

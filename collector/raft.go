@@ -41,13 +41,11 @@ func collectRaft(s *sink, view *fleet.View) {
 }
 
 // collectCompactRevisions exports each member's compaction revision. It prefers the value from the member's
-// own metrics, which is more recent, and falls back to the last hash comparison.
+// own metrics, which is more recent, and falls back to the last hash comparison. The sink keeps the first value.
 func collectCompactRevisions(s *sink, view *fleet.View) {
-	exportedMembers := map[string]bool{}
 	for i := range view.Digests {
 		for _, v := range view.Digests[i].Values {
 			if v.Name == cluster.DigestCompactRevision {
-				exportedMembers[view.Digests[i].Member] = true
 				s.add(compactRevision, v.Value, view.Digests[i].Member)
 			}
 		}
@@ -56,8 +54,6 @@ func collectCompactRevisions(s *sink, view *fleet.View) {
 		return
 	}
 	for _, h := range view.Hash.Hashes {
-		if !exportedMembers[h.Label] {
-			s.add(compactRevision, float64(max(h.CompactRevision, 0)), h.Label) // etcd reports -1 before the first compaction.
-		}
+		s.add(compactRevision, float64(max(h.CompactRevision, 0)), h.Label) // etcd reports -1 before the first compaction.
 	}
 }

@@ -45,20 +45,13 @@ func collectScrape(s *sink, view *fleet.View) {
 // collectRejectedResponses exports the number of invalid values received, per member and response field. It
 // includes counters that are still 0, because rate() would otherwise miss the first increase.
 func collectRejectedResponses(s *sink, view *fleet.View) {
-	type key struct{ member, field string }
-	counts := make(map[key]uint64, len(view.Rejected))
 	for _, r := range view.Rejected {
-		counts[key{r.Member, r.Field}] = r.Count
+		s.add(responsesRejected, float64(r.Count), r.Member, r.Field)
 	}
+
 	for i := range view.Verdict.Members {
-		label := view.Verdict.Members[i].Label
 		for _, field := range cluster.StatusFields {
-			k := key{label, field}
-			s.add(responsesRejected, float64(counts[k]), label, field)
-			delete(counts, k)
+			s.add(responsesRejected, 0, view.Verdict.Members[i].Label, field) // The sink keeps an earlier value.
 		}
-	}
-	for k, n := range counts { // members that no longer exist
-		s.add(responsesRejected, float64(n), k.member, k.field)
 	}
 }

@@ -132,7 +132,7 @@ func (s *sink) sortedFamilies() []*dto.MetricFamily {
 	return out
 }
 
-// sortAndDeduplicate sorts the series of a family by their labels, and drops duplicates.
+// sortAndDeduplicate sorts the series of a family by their labels. Of duplicates, it keeps the one that was added first.
 func sortAndDeduplicate(mf *dto.MetricFamily) {
 	slices.SortStableFunc(mf.Metric, compareLabels)
 	mf.Metric = slices.CompactFunc(mf.Metric, func(a, b *dto.Metric) bool { return compareLabels(a, b) == 0 })

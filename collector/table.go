@@ -111,14 +111,10 @@ func enabledCollectors(overrides map[string]bool) ([]collectorSpec, error) {
 			return nil, fmt.Errorf("collector %q does not exist", name)
 		}
 	}
-	var specs []collectorSpec
-	for _, c := range collectorTable {
+	return lists.Filter(collectorTable, func(c collectorSpec) bool {
 		enabled, overridden := overrides[c.name]
-		if c.alwaysOn || overridden && enabled || !overridden && c.onByDefault {
-			specs = append(specs, c)
-		}
-	}
-	return specs, nil
+		return enabled || !overridden && c.onByDefault
+	}), nil
 }
 
 // Names returns the names of all metrics, including those of disabled collectors.

@@ -65,9 +65,8 @@ type Options struct {
 // Sink receives the samples of the latency probes. Clusters and members are
 // identified by their labels. It is called concurrently.
 type Sink interface {
-	Observe(cluster, member, op string, took time.Duration)
-	TimeOut(cluster, member, op string, waited time.Duration)
-	Fail(cluster, member, op string, reason cluster.Reason)
+	// Record is called for each probe. The failure is empty if it was answered.
+	Record(cluster, member, op string, took time.Duration, failure cluster.Reason)
 	// Forget is called when a member is removed or renamed. ForgetCluster is called when a cluster is
 	// removed from the configuration.
 	Forget(cluster, member string)
@@ -152,11 +151,9 @@ func New(o Options) *Fleet {
 // nopSink discards all samples.
 type nopSink struct{}
 
-func (nopSink) Observe(_, _, _ string, _ time.Duration) {}
-func (nopSink) TimeOut(_, _, _ string, _ time.Duration) {}
-func (nopSink) Fail(_, _, _ string, _ cluster.Reason)   {}
-func (nopSink) Forget(_, _ string)                      {}
-func (nopSink) ForgetCluster(string)                    {}
+func (nopSink) Record(_, _, _ string, _ time.Duration, _ cluster.Reason) {}
+func (nopSink) Forget(_, _ string)                                       {}
+func (nopSink) ForgetCluster(string)                                     {}
 
 // Start begins background monitoring of all clusters, including those added later. Until Start is
 // called, clusters are queried only on demand.

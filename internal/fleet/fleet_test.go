@@ -53,11 +53,13 @@ func (r *recorder) of(cluster string) string {
 	return r.last[cluster]
 }
 
-func (r *recorder) Observe(cluster, member, op string, _ time.Duration) { r.note(cluster, "sample") }
-
-func (r *recorder) TimeOut(cluster, member, op string, _ time.Duration) { r.note(cluster, "failure") }
-
-func (r *recorder) Fail(cluster, member, op string, _ cluster.Reason) { r.note(cluster, "failure") }
+func (r *recorder) Record(name, _, _ string, _ time.Duration, failure cluster.Reason) {
+	if failure == "" {
+		r.note(name, "sample")
+	} else {
+		r.note(name, "failure")
+	}
+}
 
 func (r *recorder) Forget(cluster, member string) { r.note(cluster, "without "+member) }
 func (r *recorder) ForgetCluster(cluster string)  { r.note(cluster, "gone") }

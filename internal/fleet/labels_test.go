@@ -77,9 +77,9 @@ type preemptedSink struct {
 	meanwhile func()
 }
 
-func (p *preemptedSink) Observe(cluster, member, op string, took time.Duration) {
+func (p *preemptedSink) Record(name, member, op string, took time.Duration, failure cluster.Reason) {
 	p.meanwhile()
-	p.recorder.Observe(cluster, member, op, took)
+	p.recorder.Record(name, member, op, took, failure)
 }
 
 func TestNoSampleIsRecordedAfterMemberRemoval(t *testing.T) {

@@ -60,15 +60,9 @@ func (m *monitor) exportLatencies(label string, r observe.ProbeResult) (samples 
 			continue
 		}
 
-		switch r.Failure {
-		case "":
+		m.opts.Sink.Record(m.name, label, r.Op, latency, r.Failure)
+		if r.Failure == "" || r.Failure == cluster.ReasonTimeout {
 			samples = append(samples, latency)
-			m.opts.Sink.Observe(m.name, label, r.Op, latency)
-		case cluster.ReasonTimeout:
-			samples = append(samples, latency)
-			m.opts.Sink.TimeOut(m.name, label, r.Op, latency)
-		default:
-			m.opts.Sink.Fail(m.name, label, r.Op, r.Failure)
 		}
 	}
 	return samples
