@@ -28,6 +28,7 @@ import (
 
 	"github.com/prometheus/common/expfmt"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
@@ -79,13 +80,11 @@ func newBatcher(source func(context.Context) []fleet.View, encode func([]fleet.V
 // the deadline. The result is nil if ctx is cancelled first.
 func (b *batcher) do(ctx context.Context, format expfmt.Format, timeout time.Duration, deadline time.Time) *batch {
 	bt := b.join(ctx, format, timeout, deadline)
-	select {
-	case <-bt.done:
-		return bt
-	case <-ctx.Done():
+	if !background.Await(ctx, bt.done) {
 		b.leave(bt)
 		return nil
 	}
+	return bt
 }
 
 // join adds a scrape to a batch that has not begun yet, creating the batch if necessary.
@@ -145,11 +144,9 @@ func (b *batcher) run(ctx context.Context, bt *batch, timeout time.Duration) {
 		bt.observedAt = deadline
 	}
 
-	select {
-	case b.encodeSlot <- struct{}{}:
+	if background.Acquire(ctx, b.encodeSlot) {
 		bt.response = b.encode(views, bt.key.format)
 		<-b.encodeSlot
-	case <-ctx.Done():
 	}
 }
 

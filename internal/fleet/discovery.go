@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/discover"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -46,12 +47,8 @@ func (d *discovery) run(ctx context.Context) {
 
 // await blocks until the first endpoint lookup has finished or ctx ends.
 func (d *discovery) await(ctx context.Context) {
-	if d == nil {
-		return
-	}
-	select {
-	case <-d.firstLookup:
-	case <-ctx.Done():
+	if d != nil {
+		background.Await(ctx, d.firstLookup)
 	}
 }
 

@@ -27,9 +27,7 @@ func (m *monitor) loadHistory(ctx context.Context, interval time.Duration) {
 	}
 
 	for {
-		select {
-		case m.historyLoadSlots <- struct{}{}:
-		case <-ctx.Done():
+		if !background.Acquire(ctx, m.historyLoadSlots) {
 			return
 		}
 

@@ -143,12 +143,7 @@ func (m *monitor) awaitAdmission(ctx context.Context) bool {
 	}
 	ctx, cancel := withTimeFraction(ctx, 2)
 	defer cancel()
-	select {
-	case <-*admitted:
-		return true
-	case <-ctx.Done():
-		return false
-	}
+	return background.Await(ctx, *admitted)
 }
 
 // AwaitAdmission blocks until every cluster's first round has started or ctx is cancelled. The context

@@ -60,10 +60,7 @@ func (m *monitor) awaitMark(ctx context.Context) {
 
 	ctx, cancel := withTimeFraction(ctx, 2)
 	defer cancel()
-	select {
-	case <-m.mark.firstLoadDone:
-	case <-ctx.Done():
-	}
+	background.Await(ctx, m.mark.firstLoadDone)
 }
 
 // loadMark loads the stored revision high-water mark, if there is one. It returns false if the

@@ -32,6 +32,15 @@ func (g *Group) Close() {
 	g.running.Wait()
 }
 
+// Each calls f for all elements concurrently, and waits for the calls to return.
+func Each[T any](list []T, f func(T)) {
+	var wg sync.WaitGroup
+	for _, element := range list {
+		wg.Go(func() { f(element) })
+	}
+	wg.Wait()
+}
+
 // Wake signals the goroutine that receives from c, without blocking. c must have a buffer of one.
 func Wake(c chan<- struct{}) {
 	select {

@@ -23,9 +23,7 @@ func LeaseSlot(ctx context.Context, slots chan struct{}, lease time.Duration) (r
 
 // leaseSlot is LeaseSlot with the function that queues for a processor.
 func leaseSlot(ctx context.Context, slots chan struct{}, lease time.Duration, yield func()) (release func(), err error) {
-	select {
-	case slots <- struct{}{}:
-	case <-ctx.Done():
+	if !Acquire(ctx, slots) {
 		return nil, ctx.Err()
 	}
 

@@ -89,9 +89,7 @@ func (c *channel) connect(ctx context.Context) (*link, *http.ClientConn, error) 
 	since := time.Now()
 	for {
 		l := c.link()
-		select {
-		case <-l.tried:
-		case <-ctx.Done():
+		if !background.Await(ctx, l.tried) {
 			if l.unresolved() {
 				return nil, nil, connectError{errResolving}
 			}

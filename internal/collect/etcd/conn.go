@@ -13,6 +13,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -98,10 +99,7 @@ func (c *Conn) ConnectedSince() time.Time {
 // AwaitDisconnect returns when the connection is not up, or when ctx ends.
 func (c *Conn) AwaitDisconnect(ctx context.Context) {
 	if l := c.channel.connected(); l != nil {
-		select {
-		case <-l.gone:
-		case <-ctx.Done():
-		}
+		background.Await(ctx, l.gone)
 	}
 }
 

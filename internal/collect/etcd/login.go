@@ -12,6 +12,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc/status"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
@@ -109,10 +110,7 @@ func (l *login) ensure(ctx context.Context, stale string) {
 	inFlight := l.inFlight
 	l.mu.Unlock()
 
-	select {
-	case <-inFlight:
-	case <-ctx.Done():
-	}
+	background.Await(ctx, inFlight)
 }
 
 func (l *login) try(done chan struct{}) {

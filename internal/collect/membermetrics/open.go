@@ -9,6 +9,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -64,9 +65,7 @@ func (r *Reader) sourceOf(ctx context.Context, member cluster.ID) (*source, erro
 			return nil, errNoSource
 		}
 
-		select {
-		case <-ended:
-		case <-ctx.Done():
+		if !background.Await(ctx, ended) {
 			return nil, ctx.Err()
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -69,12 +70,10 @@ func (r *Reader) ask(ctx context.Context, s *source, w Want, done func()) {
 // read waits for the source's request in progress. It sends another one, unless a request has ended since the
 // metrics were wanted, and began at most maxAge before that.
 func (r *Reader) read(ctx context.Context, s *source, wanted time.Time, maxAge time.Duration) {
-	select {
-	case s.turn <- struct{}{}:
-		defer func() { <-s.turn }()
-	case <-ctx.Done():
+	if !background.Acquire(ctx, s.turn) {
 		return
 	}
+	defer func() { <-s.turn }()
 	if s.ended.After(wanted) && wanted.Sub(s.began) <= maxAge {
 		return
 	}

@@ -109,12 +109,10 @@ func newGate(slots int, lease time.Duration) gate {
 // pass waits for a slot, and returns an error if ctx ends first.
 func (g gate) pass(ctx context.Context, priority Priority) (release func(), err error) {
 	if priority == Routine {
-		select {
-		case g.turnstile <- struct{}{}:
-			defer func() { <-g.turnstile }()
-		case <-ctx.Done():
+		if !background.Acquire(ctx, g.turnstile) {
 			return nil, ctx.Err()
 		}
+		defer func() { <-g.turnstile }()
 	}
 	return background.LeaseSlot(ctx, g.slots, g.lease)
 }

@@ -2,10 +2,10 @@ package observe
 
 import (
 	"context"
-	"sync"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -15,19 +15,12 @@ func (r *round) askForLeaders(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(clientv3.WithRequireLeader(ctx), followUpTimeout)
 	defer cancel()
 
-	var wg sync.WaitGroup
-	r.mu.Lock()
-	for _, q := range r.queries {
-		if !q.answer.AwaitsQuorumWithoutLogin() {
-			continue
-		}
-		wg.Go(func() {
-			read := q.endpoint.ConfirmingRead(ctx)
-			r.mu.Lock()
-			defer r.mu.Unlock()
-			q.answer.Leaderless = read.Failure.Reason == cluster.ReasonNoLeader
-		})
-	}
-	r.mu.Unlock()
-	wg.Wait()
+	waiting := r.queriesWhere(func(q *query) bool { return q.answer.AwaitsQuorumWithoutLogin() })
+	background.Each(waiting, func(q *query) {
+		read := q.endpoint.ConfirmingRead(ctx)
+
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		q.answer.Leaderless = read.Failure.Reason == cluster.ReasonNoLeader
+	})
 }

@@ -2,9 +2,9 @@ package observe
 
 import (
 	"context"
-	"sync"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -17,18 +17,14 @@ const NewConnectionInterval = time.Minute
 func (o *Observer) CheckNewConnections(ctx context.Context) time.Duration {
 	next := time.Now().Add(NewConnectionInterval)
 
-	var wg sync.WaitGroup
-	for _, e := range o.currentEndpoints() {
-		wg.Go(func() {
-			err := e.CheckNewConnection(ctx)
-			if err != nil && ctx.Err() == nil {
-				o.opts.Logger.Warn("failed to check whether the member accepts new connections",
-					"cluster", o.opts.Cluster.Name, "endpoint", e.URL, "err", err)
-			}
-			o.checkRoute(ctx, e)
-		})
-	}
-	wg.Wait()
+	background.Each(o.currentEndpoints(), func(e *endpoint) {
+		err := e.CheckNewConnection(ctx)
+		if err != nil && ctx.Err() == nil {
+			o.opts.Logger.Warn("failed to check whether the member accepts new connections",
+				"cluster", o.opts.Cluster.Name, "endpoint", e.URL, "err", err)
+		}
+		o.checkRoute(ctx, e)
+	})
 
 	return time.Until(next)
 }

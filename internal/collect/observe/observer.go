@@ -195,17 +195,11 @@ func (o *Observer) currentEndpoints() []*endpoint {
 func (o *Observer) AwaitDisconnect(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	var wg sync.WaitGroup
-	for _, e := range o.currentEndpoints() {
-		if e.Connected() {
-			wg.Go(func() {
-				e.AwaitDisconnect(ctx)
-				cancel()
-			})
-		}
-	}
+	background.Each(lists.Filter(o.currentEndpoints(), (*endpoint).Connected), func(e *endpoint) {
+		e.AwaitDisconnect(ctx)
+		cancel()
+	})
 	<-ctx.Done()
-	wg.Wait()
 }
 
 // Certificates returns the certificates last seen in handshakes and in the

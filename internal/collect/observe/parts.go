@@ -3,9 +3,9 @@ package observe
 import (
 	"context"
 	"errors"
-	"slices"
 	"sync"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -15,20 +15,13 @@ import (
 func (r *round) fetchPartLists(ctx context.Context) {
 	endpoints := cluster.EndpointsToName(r.observation())
 
-	var wg sync.WaitGroup
-	for _, q := range r.queries {
-		if !slices.Contains(endpoints, q.endpoint.URL) {
-			continue
+	background.Each(r.queriesAt(endpoints), func(q *query) {
+		if list, fail := q.endpoint.MemberList(ctx, maxMembers); fail == nil {
+			r.mu.Lock()
+			defer r.mu.Unlock()
+			r.partLists = append(r.partLists, list)
 		}
-		wg.Go(func() {
-			if list, fail := q.endpoint.MemberList(ctx, maxMembers); fail == nil {
-				r.mu.Lock()
-				defer r.mu.Unlock()
-				r.partLists = append(r.partLists, list)
-			}
-		})
-	}
-	wg.Wait()
+	})
 }
 
 // AskUnlistedPeers fills in the peers' responses. An old address may belong to a stranger by now, so it

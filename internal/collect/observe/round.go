@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -217,6 +218,18 @@ func (r *round) queryDiscovered(ctx context.Context, m cluster.Membership) bool 
 	return len(found) > 0
 }
 
+// queriesWhere returns the queries that match so far. It holds r.mu while it calls matches.
+func (r *round) queriesWhere(matches func(*query) bool) []*query {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return lists.Filter(r.queries, matches)
+}
+
+// queriesAt returns the queries to the given endpoints.
+func (r *round) queriesAt(endpoints []string) []*query {
+	return r.queriesWhere(func(q *query) bool { return slices.Contains(endpoints, q.endpoint.URL) })
+}
+
 // membership returns the cluster's membership according to the responses so far.
 func (r *round) membership() cluster.Membership { return cluster.Judge(r.observation()).Membership() }
 
@@ -374,28 +387,21 @@ func (r *round) secondPass(ctx context.Context, endpoints []string) {
 	ctx, cancel := context.WithTimeout(ctx, followUpTimeout)
 	defer cancel()
 
-	var wg sync.WaitGroup
+	again := lists.Map(r.queriesAt(endpoints), func(q *query) *query { return r.newQuery(q.endpoint) })
 	r.mu.Lock()
-	for _, q := range r.queries {
-		if slices.Contains(endpoints, q.endpoint.URL) {
-			r.secondQueries = append(r.secondQueries, r.newQuery(q.endpoint))
-		}
-	}
-	secondQueries := slices.Clone(r.secondQueries)
+	r.secondQueries = again
 	r.mu.Unlock()
 
-	for _, q := range secondQueries {
-		wg.Go(func() {
-			r.send(ctx, q)
-			r.mu.Lock()
-			read, st := q.answer.Read, q.answer.Status
-			r.mu.Unlock()
-			if st != nil && read.Confirmed() && read.Term != st.Term {
-				r.refreshStatus(ctx, q)
-			}
-		})
-	}
-	wg.Wait()
+	background.Each(again, func(q *query) {
+		r.send(ctx, q)
+
+		r.mu.Lock()
+		read, st := q.answer.Read, q.answer.Status
+		r.mu.Unlock()
+		if st != nil && read.Confirmed() && read.Term != st.Term {
+			r.refreshStatus(ctx, q)
+		}
+	})
 }
 
 // memberListSource chooses the endpoint to ask for the member list. It prefers the endpoint that
@@ -422,13 +428,8 @@ func (r *round) fetchMemberListWithFallback(ctx context.Context, first *query) {
 	if listed := r.fetchMemberList(ctx, first); listed {
 		return
 	}
-	var wg sync.WaitGroup
-	for _, q := range r.queries {
-		if q != first {
-			wg.Go(func() { r.fetchMemberList(ctx, q) })
-		}
-	}
-	wg.Wait()
+	others := r.queriesWhere(func(q *query) bool { return q != first })
+	background.Each(others, func(q *query) { r.fetchMemberList(ctx, q) })
 }
 
 // fetchMemberList asks for the member list and reports whether it got one.

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
@@ -94,10 +95,7 @@ func (s *roundScheduler) get(ctx context.Context) Round {
 	s.advance()
 	s.mu.Unlock()
 
-	select {
-	case <-joined.done:
-	case <-ctx.Done():
-	}
+	background.Await(ctx, joined.done)
 	s.mu.Lock()
 	r := joined.round
 	s.mu.Unlock()

@@ -13,6 +13,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
@@ -42,19 +43,12 @@ func (r *round) detectBalancers(ctx context.Context, m cluster.Membership) bool 
 	ctx, cancel := context.WithTimeout(ctx, balancerTimeout)
 	defer cancel()
 
-	var wg sync.WaitGroup
-	r.mu.Lock()
-	for _, q := range r.queries {
-		if id := q.answer.Identity(); !q.answer.Balanced && q.endpoint.mayBeBalancer(id, m.List) {
-			wg.Go(func() { r.checkBalancer(ctx, q, id) })
-		}
-	}
-	r.mu.Unlock()
-	wg.Wait()
+	unchecked := r.queriesWhere(func(q *query) bool {
+		return !q.answer.Balanced && q.endpoint.mayBeBalancer(q.answer.Identity(), m.List)
+	})
+	background.Each(unchecked, func(q *query) { r.checkBalancer(ctx, q) })
 
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return slices.ContainsFunc(r.queries, func(q *query) bool { return q.answer.Balanced })
+	return len(r.queriesWhere(func(q *query) bool { return q.answer.Balanced })) > 0
 }
 
 // mayBeBalancer reports whether the endpoint at which this member responded has yet to be checked. An address
@@ -69,7 +63,8 @@ func (e *endpoint) mayBeBalancer(id cluster.Identity, list []cluster.ListedMembe
 }
 
 // checkBalancer opens extra connections to the endpoint, to see whether another member responds on any of them.
-func (r *round) checkBalancer(ctx context.Context, q *query, id cluster.Identity) {
+func (r *round) checkBalancer(ctx context.Context, q *query) {
+	id := q.answer.Identity() // All other requests of the round have ended.
 	reached := r.observer.membersBehind(q.endpoint.WithToken(ctx), q.endpoint, balancerConnections)
 	reached = slices.DeleteFunc(reached, func(got cluster.Identity) bool { return got.Cluster != id.Cluster }) // checkRoute deals with these.
 	r.observer.recordRoute(q.endpoint, slices.Compact(append(reached, id)), id, true)
