@@ -240,7 +240,7 @@ func (v view) withDigest() view {
 	d.Values = append(d.Values, cluster.DigestValue{Name: "compact_revision", Value: 512})
 	v.Disks = map[cluster.ID]cluster.Disk{v.Verdict.Members[0].ID: {WALFsyncFloor: cluster.Known(0.003), BackendCommitFloor: cluster.Known(0.012)}}
 	writes := cluster.RequestLatencyBetween(nil, d.Histograms[len(d.Histograms)-1])
-	v.Usage = map[cluster.ID]fleet.Usage{v.Verdict.Members[0].ID: fleet.Usage{}.WithRequestLatencies([]cluster.RequestLatency{writes})}
+	v.Usage = map[cluster.ID]fleet.Usage{v.Verdict.Members[0].ID: {RequestLatencies: []cluster.RequestLatency{writes}}}
 	v.Digests = []fleet.Digest{d, {Member: "m2", Endpoint: "http://m2:2379", Failure: cluster.ReasonDenied}}
 	v.BlindSpots = []cluster.BlindSpot{{Subject: cluster.SubjectMemberMetrics, Member: "m2", Where: "http://m2:2379", Reason: cluster.ReasonDenied}}
 	return v

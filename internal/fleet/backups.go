@@ -68,7 +68,7 @@ func (m *monitor) monitorBackups(ctx context.Context, wg *sync.WaitGroup, check 
 			return 0
 		}
 
-		m.setBackups(b)
+		m.backups.Store(b)
 		if b != nil && b.OK {
 			stored = m.persistBackups(b.List, stored)
 		}
@@ -94,7 +94,7 @@ func (m *monitor) awaitBackups(ctx context.Context, c config.Backups, result <-c
 		if waited > backupCheckTimeout {
 			overdue := &Backups{Proof: c.Proven, Failure: fmt.Sprintf("reading %s has not finished after %s", c.Place, display.Duration(waited))}
 			m.logBackups(c.Place, overdue)
-			m.setBackups(overdue)
+			m.backups.Store(overdue)
 		}
 	}
 }
@@ -144,10 +144,7 @@ func (m *monitor) checkBackups(ctx context.Context, c config.Backups, owner back
 // logBackups logs what has changed since the last check, so that a problem is not repeated
 // every minute.
 func (m *monitor) logBackups(place string, current *Backups) {
-	log, last := m.log.With("place", place), m.lastBackups()
-	if last == nil {
-		last = &Backups{OK: true}
-	}
+	log, last := m.log.With("place", place), cmp.Or(m.backups.Load(), &Backups{OK: true})
 	if !current.OK {
 		if last.OK {
 			log.Warn("backups cannot be read", "err", current.Failure)
@@ -243,16 +240,4 @@ func (m *monitor) persistBackups(list []store.Backup, stored map[string]store.Ba
 		}
 	}
 	return current
-}
-
-func (m *monitor) lastBackups() *Backups {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.backups
-}
-
-func (m *monitor) setBackups(b *Backups) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.backups = b
 }

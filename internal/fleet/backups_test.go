@@ -65,7 +65,7 @@ func TestBackupProblemsAreLoggedOnce(t *testing.T) {
 		}
 		for _, first := range []bool{true, false} {
 			log.Reset()
-			m.backups = m.checkBackups(t.Context(), config.Backups{Place: dir, Watched: true}, backup.Owner{ID: "a"})
+			m.backups.Store(m.checkBackups(t.Context(), config.Backups{Place: dir, Watched: true}, backup.Owner{ID: "a"}))
 			if first && !strings.Contains(log.String(), step.want) || !first && log.Len() > 0 {
 				t.Errorf("after %q, first time %v: %s", step.file, first, &log)
 			}
@@ -147,7 +147,7 @@ func TestHungBackupCheckFailsAndDoesNotBlockANewLocation(t *testing.T) {
 			})
 
 			time.Sleep(2 * backupCheckTimeout)
-			if b := m.lastBackups(); b == nil || b.OK || !strings.Contains(b.Failure, "/dead") || checks.Load() != goodChecks+1 {
+			if b := m.backups.Load(); b == nil || b.OK || !strings.Contains(b.Failure, "/dead") || checks.Load() != goodChecks+1 {
 				t.Errorf("after %d checks: %+v", checks.Load(), b)
 			}
 
@@ -155,7 +155,7 @@ func TestHungBackupCheckFailsAndDoesNotBlockANewLocation(t *testing.T) {
 			m.cfg.Backups.Place = "/new"
 			m.mu.Unlock()
 			time.Sleep(2 * backupInterval)
-			if b := m.lastBackups(); b == nil || !b.OK {
+			if b := m.backups.Load(); b == nil || !b.OK {
 				t.Errorf("at the new location: %+v", b)
 			}
 		})

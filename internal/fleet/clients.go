@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -89,10 +90,7 @@ func clientRates(before, after []requestCount, fromMonitor, seconds float64) []c
 	}
 	var rates []cluster.Rate
 	for _, c := range after {
-		var from requestCount // A series does not exist until its first request.
-		if i := slices.IndexFunc(before, func(b requestCount) bool { return b.name == c.name }); i >= 0 {
-			from = before[i]
-		}
+		from := lists.First(before, func(b requestCount) bool { return b.name == c.name }) // A series begins with its first request.
 		clientRequests := c.total - from.total - (c.fromMonitor - from.fromMonitor)
 		if clientRequests <= 0 || c.fromMonitor > 0 && clientRequests <= fromMonitor/10 || c.failed < from.failed {
 			continue

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
@@ -15,14 +16,19 @@ func (v *View) Evidence(now time.Time) *check.Evidence {
 		Configured: v.Configured, Endpoints: v.Endpoints, PeerPorts: v.PeerPorts, NewConnections: v.NewConnections,
 		Digests: v.currentDigests(), Quotas: v.Quotas, Growth: v.Growth, Defragmenting: v.Defragmenting,
 		Disks: v.Disks, FewSyncs: v.FewSyncs, Reads: linearizableReadLatencies(v), LastReads: v.lastReads,
-		Stalls: recentStalls(v.Stalls), Restarts: v.Restarts, Mark: v.Mark,
+		Stalls: map[cluster.ID][]cluster.Stall{}, Restarts: v.Restarts, Mark: v.Mark,
 		Clients: map[cluster.ID][]cluster.Rate{}, SlowWatchers: map[cluster.ID]float64{},
 		Leases: v.Leases, Kubernetes: v.Kubernetes, Compaction: v.compaction(),
 		Certificates: v.Certificates, Backups: v.Backups.evidence(),
 	}
 
+	for id, s := range v.Stalls {
+		if len(s.Recent) > 0 {
+			e.Stalls[id] = s.Recent
+		}
+	}
 	for id, u := range v.Usage {
-		e.SetRequestLatencies(id, u.latencies)
+		e.SetRequestLatencies(id, u.RequestLatencies)
 		if u.Requests.OK {
 			e.Clients[id] = u.Versions
 		}
@@ -79,4 +85,20 @@ func (b *Backups) evidence() cluster.Opt[check.Backups] {
 		found.Hazards = append(found.Hazards, check.Hazard{Text: h.Text, Backups: h.Backups})
 	}
 	return cluster.Known(found)
+}
+
+// linearizableReadLatencies returns the latency of linearizable reads, by member.
+func linearizableReadLatencies(v *View) map[cluster.ID]cluster.Latency {
+	reads := make(map[cluster.ID]cluster.Latency, len(v.Verdict.Members))
+	for _, l := range v.Latency {
+		if l.Op != observe.OpReadLinearizable {
+			continue
+		}
+		for i := range v.Verdict.Members {
+			if m := &v.Verdict.Members[i]; m.Label == l.Member {
+				reads[m.ID] = l.Latency
+			}
+		}
+	}
+	return reads
 }

@@ -442,15 +442,13 @@ func (f *Fleet) swap(next, added []*monitor, s Settings) bool {
 		return false
 	}
 
-	kept := map[*monitor]bool{}
 	for i, m := range next {
-		kept[m] = true
 		m.apply(s.Clusters[i], s)
 	}
 
 	scheduleChanged := !reflect.DeepEqual(f.schedule, s.Schedule)
 	for _, m := range f.monitors {
-		if !kept[m] {
+		if !slices.Contains(next, m) {
 			f.retire(m)
 		}
 	}

@@ -2,32 +2,12 @@ package fleet
 
 import (
 	"log/slog"
-	"sync"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
-
-// keyCountTracker makes a cluster.KeyHistory safe for concurrent use.
-type keyCountTracker struct {
-	mu      sync.Mutex // guards history
-	history cluster.KeyHistory
-}
-
-func (k *keyCountTracker) record(readings []cluster.KeyReading, members map[cluster.ID]string, limits cluster.KeyDropLimits) (cluster.KeyDrop, bool) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.history.Retain(members)
-	return k.history.Record(readings, limits)
-}
-
-func (k *keyCountTracker) lost(now time.Time, maxAge time.Duration) cluster.Opt[int64] {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	return k.history.Lost(now, maxAge)
-}
 
 // checkKeyCount publishes an event if the members' metrics show a sharp drop in the number of keys.
 // It sends no requests.
@@ -43,10 +23,13 @@ func (m *monitor) checkKeyCount() {
 	}
 	cluster.ConfirmByMajority(&latest, readings)
 
-	cfg, _ := m.settings()
-	drop, found := m.keyCounts.record(readings, m.labels.all(), cluster.KeyDropLimits{
-		Fraction: cfg.Thresholds.Value(config.ThresholdKeysFallRatio), Keys: cfg.Thresholds.Value(config.ThresholdKeysFallMin),
+	members := m.labels.all()
+	m.mu.Lock()
+	m.keyCounts.Retain(members)
+	drop, found := m.keyCounts.Record(readings, cluster.KeyDropLimits{
+		Fraction: m.cfg.Thresholds.Value(config.ThresholdKeysFallRatio), Keys: m.cfg.Thresholds.Value(config.ThresholdKeysFallMin),
 	})
+	m.mu.Unlock()
 	if found {
 		m.invalidateView()
 		m.publish(keyDropEvent(drop).at(time.Now(), m.name))

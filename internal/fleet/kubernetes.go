@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -36,9 +37,5 @@ func (v *View) compaction() cluster.Opt[cluster.Compaction] {
 	if !hasWrites {
 		return cluster.Opt[cluster.Compaction]{}
 	}
-	digests := make([]cluster.Digest, len(v.Digests))
-	for i := range v.Digests {
-		digests[i] = v.Digests[i].Digest
-	}
-	return cluster.CompactionOf(digests)
+	return cluster.CompactionOf(lists.Map(v.Digests, func(d Digest) cluster.Digest { return d.Digest }))
 }

@@ -5,7 +5,6 @@ package fleet
 
 import (
 	"context"
-	"slices"
 	"sync"
 	"time"
 
@@ -101,9 +100,8 @@ func (t *leaseTracker) blindSpots() []cluster.BlindSpot {
 
 // AwaitLeases returns when no listing of leases is under way, or when ctx ends.
 func (f *Fleet) AwaitLeases(ctx context.Context) {
-	f.mu.RLock()
-	monitors := slices.Clone(f.monitors)
-	f.mu.RUnlock()
+	monitors, release := f.acquire()
+	defer release()
 
 	for _, m := range monitors {
 		for m.leases.listing() && ctx.Err() == nil {

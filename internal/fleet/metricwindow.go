@@ -2,9 +2,11 @@ package fleet
 
 import (
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -45,7 +47,7 @@ type metricReading struct {
 	at                      time.Time
 	walFsync, backendCommit cluster.DigestHistogram
 	requestDurations        []cluster.DigestHistogram
-	roundTrips              []roundTrips
+	roundTrips              []cluster.DigestHistogram // without their buckets, to save memory
 	methods, versions       []requestCount
 	fromMonitor             float64 // requests that we have sent
 
@@ -78,8 +80,19 @@ type Usage struct {
 	// the period is at least 5 minutes long.
 	SlowWatchers cluster.Opt[float64]
 
-	latencies  []cluster.RequestLatency // see RequestLatencies
-	roundTrips []roundTrips             // see RoundTrip
+	// RequestLatencies has the latency of recent client requests, by kind of request. It is empty if etcd does
+	// not measure them, and until the member's metrics have been read twice.
+	RequestLatencies []cluster.RequestLatency
+
+	roundTripsBefore, roundTrips []cluster.DigestHistogram // at the start and at the end of the period
+}
+
+// RoundTrip returns the mean of a member's recent round trips to a peer, in seconds. It is unknown if the
+// member has measured none in the period of u.
+func (u Usage) RoundTrip(peer cluster.ID) cluster.Opt[float64] {
+	toPeer := func(h cluster.DigestHistogram) bool { return slices.Equal(h.Labels, []string{peer.String()}) }
+	mean := lists.First(u.roundTrips, toPeer).MeanSince(lists.First(u.roundTripsBefore, toPeer))
+	return cluster.KnownIf(mean, mean > 0)
 }
 
 func readingOf(d cluster.Digest, fromMonitor monitorRequests) metricReading {
@@ -92,9 +105,11 @@ func readingOf(d cluster.Digest, fromMonitor monitorRequests) metricReading {
 			r.backendCommit = h
 		case cluster.DigestRequestDuration:
 			r.requestDurations = append(r.requestDurations, h)
+		case cluster.DigestPeerRoundTrip:
+			h.Buckets = nil
+			r.roundTrips = append(r.roundTrips, h)
 		}
 	}
-	r.roundTrips = roundTripsOf(d)
 	r.cpu = d.Value(cluster.DigestCPU)
 	r.received = d.Value(cluster.DigestNetworkReceive)
 	r.sent = d.Value(cluster.DigestNetworkTransmit)
@@ -102,13 +117,9 @@ func readingOf(d cluster.Digest, fromMonitor monitorRequests) metricReading {
 		return r
 	}
 
-	var requests, failures float64
 	r.methods, r.versions = requestCounts(d, fromMonitor)
-	for _, c := range r.methods {
-		requests += c.total
-		failures += c.failed
-	}
-	r.requests, r.failures = cluster.Known(requests), cluster.Known(failures)
+	r.requests = cluster.Known(lists.Sum(r.methods, func(c requestCount) float64 { return c.total }))
+	r.failures = cluster.Known(lists.Sum(r.methods, func(c requestCount) float64 { return c.failed }))
 	return r
 }
 
@@ -158,10 +169,7 @@ func minOpt(a, b cluster.Opt[float64]) cluster.Opt[float64] {
 func (r *metricWindows) retain(members map[cluster.ID]string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	maps.DeleteFunc(r.byMember, func(id cluster.ID, _ metricWindow) bool {
-		_, ok := members[id]
-		return !ok
-	})
+	maps.DeleteFunc(r.byMember, func(id cluster.ID, _ metricWindow) bool { return members[id] == "" })
 }
 
 // since returns the disk latency and load of each member whose metrics were fetched after the given
@@ -176,6 +184,22 @@ func (r *metricWindows) since(at time.Time) (map[cluster.ID]cluster.Disk, map[cl
 		}
 	}
 	return disks, usage
+}
+
+// fewSyncs returns the recent disk syncs of members that had too few fsyncs or commits to compute a 99th
+// percentile. It skips a member if it had no syncs or its metrics have not been fetched since the given time.
+func (r *metricWindows) fewSyncs(at time.Time) map[cluster.ID]cluster.Syncs {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	syncs := map[cluster.ID]cluster.Syncs{}
+	for id, w := range r.byMember {
+		fsyncs, commits := w.last.walFsync.FewSince(w.base.walFsync), w.last.backendCommit.FewSince(w.base.backendCommit)
+		if w.last.at.After(at) && fsyncs.Count+commits.Count > 0 {
+			syncs[id] = cluster.Syncs{From: w.base.at, To: w.last.at, Fsyncs: fsyncs, Commits: commits}
+		}
+	}
+	return syncs
 }
 
 func (w *metricWindow) disk() cluster.Disk {
@@ -200,13 +224,11 @@ func (w *metricWindow) usage() Usage {
 		increase, known := cluster.CounterIncrease(from, to).Get()
 		return cluster.KnownIf(increase/seconds, known && seconds > 0)
 	}
-	u := Usage{
+	return Usage{
 		Requests: rate(base.requests, last.requests), Failures: rate(base.failures, last.failures), CPU: rate(base.cpu, last.cpu),
 		Received: rate(base.received, last.received), Sent: rate(base.sent, last.sent),
-		Methods: w.methods, Versions: w.versions, roundTrips: roundTripsBetween(base.roundTrips, last.roundTrips),
+		Methods: w.methods, Versions: w.versions, RequestLatencies: w.latencies,
+		SlowWatchers:     cluster.KnownIf(w.slowWatchers.Or(0), w.slowWatchers.OK && seconds >= readingWindow.Seconds()),
+		roundTripsBefore: base.roundTrips, roundTrips: last.roundTrips,
 	}
-	if seconds >= readingWindow.Seconds() {
-		u.SlowWatchers = w.slowWatchers
-	}
-	return u.WithRequestLatencies(w.latencies)
 }

@@ -51,8 +51,7 @@ type monitor struct {
 
 	availability availabilityTracker
 
-	keyCounts keyCountTracker
-	leases    leaseTracker
+	leases leaseTracker
 
 	refs sync.WaitGroup // counts the callers and background tasks that are using the monitor
 
@@ -65,6 +64,9 @@ type monitor struct {
 	// pointer is nil from then on.
 	admitted atomic.Pointer[chan struct{}]
 	retired  atomic.Bool // a reload or shutdown has removed this monitor
+
+	hash    atomic.Pointer[HashReport] // nil until the first comparison
+	backups atomic.Pointer[Backups]    // nil until the first check, and if no backups are configured
 
 	// backupCache is nil while a check is using it, so that a hung check shares nothing with a later one.
 	backupCache atomic.Pointer[backupCache]
@@ -87,12 +89,10 @@ type monitor struct {
 	lastState   lastState
 	memberCount int // this cluster's contribution to the fleet size
 
-	mu       sync.Mutex     // guards the fields below
-	cfg      config.Cluster // thresholds and quota may change at run time
-	schedule Schedule
-	hash     *HashReport // nil until the first comparison
-	// backups is nil until the first backup check, and stays nil if no backups are configured.
-	backups *Backups
+	mu        sync.Mutex     // guards the fields below
+	cfg       config.Cluster // thresholds and quota may change at run time
+	schedule  Schedule
+	keyCounts cluster.KeyHistory
 
 	kubernetes cluster.Opt[bool] // see View.Kubernetes
 }
@@ -185,6 +185,13 @@ func (m *monitor) config() config.Cluster {
 // queued for its first round or its rounds are stuck.
 func (m *monitor) observe(ctx context.Context) cluster.Verdict { return m.observeRound(ctx).Verdict }
 
+// observeNow runs a new round and returns its verdict.
+func (m *monitor) observeNow(ctx context.Context) cluster.Verdict {
+	ctx, cancel := context.WithTimeout(ctx, roundTimeout)
+	defer cancel()
+	return m.observe(ctx)
+}
+
 // observeRound is like observe, but also returns the responses.
 func (m *monitor) observeRound(ctx context.Context) observe.Round {
 	m.noteScrape(ctx)
@@ -235,14 +242,15 @@ func (m *monitor) view(v cluster.Verdict) View {
 	v = m.quorum.fillIn(v)
 
 	m.mu.Lock()
-	cfg, schedule, kubernetes, hash, backups := m.cfg, m.schedule, m.kubernetes, m.hash, m.backups
+	cfg, schedule, kubernetes := m.cfg, m.schedule, m.kubernetes
+	cutoff := m.digestCutoff(now, schedule.MetricsInterval)
+	keysLost := m.keyCounts.Lost(now, now.Sub(cutoff))
 	m.mu.Unlock()
 
-	labels, sum := m.labels.all(), m.store.Summary(now)
-	cutoff := m.digestCutoff(now, schedule.MetricsInterval)
+	labels, sum, backups := m.labels.all(), m.store.Summary(now), m.backups.Load()
 	view := View{
 		Verdict: v, Track: sum.Track, Growth: sum.Growth, Rejected: sum.Rejected, Quotas: m.metrics.Quotas(v.Members, cfg.QuotaBytes),
-		Digests: m.digests(cutoff, labels), Kubernetes: kubernetes, Hash: hash.restrictedTo(labels),
+		Digests: m.digests(cutoff, labels), Kubernetes: kubernetes, Hash: m.hash.Load().restrictedTo(labels),
 		Rounds: m.observer.Rounds(), RPCs: m.observer.Dialer().Calls(),
 		Thresholds: cfg.Thresholds.Effective(v.Voters.Get()),
 		Labels:     cfg.Labels, Discovery: m.discovery.report(), Backups: backups,
@@ -251,8 +259,7 @@ func (m *monitor) view(v cluster.Verdict) View {
 	view.Disks, view.Usage = m.readings.since(cutoff)
 	view.FewSyncs, view.Stalls = m.readings.fewSyncs(cutoff), m.stalls.all()
 	view.anyGrowth, view.Defragmenting = sum.AnyGrowth, m.defragmenting(cutoff)
-	view.KeysLost = m.keyCounts.lost(now, now.Sub(cutoff))
-	view.Leases, view.Availability = m.leases.since(cutoff), m.availability.totals()
+	view.KeysLost, view.Leases, view.Availability = keysLost, m.leases.since(cutoff), m.availability.totals()
 	if !v.Start.IsZero() {
 		view.SnapshotAge = now.Sub(v.Start)
 	}

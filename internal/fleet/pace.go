@@ -123,13 +123,9 @@ func (f *Fleet) startFirstRounds(monitors []*monitor, done func()) {
 			m.admitted.Store(nil)
 			close(admitted[i])
 			// Skip a retired monitor, because its events would be attributed to its replacement.
-			if m.retired.Load() {
-				return
+			if !m.retired.Load() {
+				m.view(m.observeNow(f.baseCtx))
 			}
-
-			ctx, cancel := context.WithTimeout(f.baseCtx, roundTimeout)
-			defer cancel()
-			m.view(m.observe(ctx))
 		})
 	})
 }

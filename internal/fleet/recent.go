@@ -229,9 +229,7 @@ func (m *monitor) sharedRound() <-chan struct{} {
 	done := make(chan struct{})
 	m.cache.round = done
 	m.refs.Go(func() {
-		ctx, cancel := context.WithTimeout(m.baseCtx, roundTimeout)
-		defer cancel()
-		m.observe(ctx)
+		m.observeNow(m.baseCtx)
 		m.cache.mu.Lock()
 		defer m.cache.mu.Unlock()
 		m.cache.round = nil

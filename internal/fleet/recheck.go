@@ -46,13 +46,9 @@ func certificateRefreshInterval(findings []check.Finding) time.Duration {
 func (m *monitor) discardOutdatedHashes(changes []cluster.Change, findings []cluster.RevisionFinding) {
 	replaced := slices.ContainsFunc(changes, func(c cluster.Change) bool { return c.Kind == cluster.ClusterReplaced })
 	restored := slices.ContainsFunc(findings, func(f cluster.RevisionFinding) bool { return f.Member == 0 && !f.Minority })
-	if !replaced && !restored {
-		return
+	if replaced || restored {
+		m.hash.Store(nil)
 	}
-
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.hash = nil
 }
 
 // restrictedTo returns the report without the hashes of members that have since been removed. The

@@ -16,16 +16,6 @@ type slowReading struct {
 	awaitedQuorum bool
 }
 
-// RequestLatencies returns the latency of a member's recent client requests, by kind of request. It is
-// empty if etcd does not measure them, and until the member's metrics have been read twice.
-func (u Usage) RequestLatencies() []cluster.RequestLatency { return u.latencies }
-
-// WithRequestLatencies returns u with the given result of RequestLatencies.
-func (u Usage) WithRequestLatencies(latencies []cluster.RequestLatency) Usage {
-	u.latencies = latencies
-	return u
-}
-
 // recordQuorum notes which members cannot serve requests for lack of a quorum.
 func (r *metricWindows) recordQuorum(v *cluster.Verdict) {
 	r.mu.Lock()

@@ -30,7 +30,7 @@ func TestSlowWritesFindingStartsEndsAndExpires(t *testing.T) {
 			s.wantReasons(reasons...)
 			view := s.Latest()[0]
 			others := func(f check.Finding) bool { return f.ID != check.WritesSlow }
-			return view.Usage[view.Verdict.Members[0].ID].RequestLatencies()[0], slices.DeleteFunc(view.Health.Findings, others)
+			return view.Usage[view.Verdict.Members[0].ID].RequestLatencies[0], slices.DeleteFunc(view.Health.Findings, others)
 		}
 
 		writes, findings := after(20*time.Second, check.WritesSlow)

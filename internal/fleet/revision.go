@@ -98,9 +98,7 @@ func (m *monitor) retryLoadMark(ctx context.Context) {
 			return
 		}
 		if m.loadMark(ctx) {
-			round, cancel := context.WithTimeout(ctx, roundTimeout)
-			m.observe(round)
-			cancel()
+			m.observeNow(ctx)
 		}
 	}
 }

@@ -255,8 +255,6 @@ func (m *monitor) compareHashes(ctx context.Context) error {
 	if ctx.Err() != nil || errors.Is(err, observe.ErrCompacted) {
 		return err
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.hash = &HashReport{At: time.Now(), Hashes: hashes, Mismatch: cluster.Diverged(hashes)}
+	m.hash.Store(&HashReport{At: time.Now(), Hashes: hashes, Mismatch: cluster.Diverged(hashes)})
 	return err
 }

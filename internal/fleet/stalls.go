@@ -266,13 +266,6 @@ func (m *monitor) followUpDigests(ctx context.Context, sched Schedule) map[clust
 	return digests
 }
 
-// observeNow runs a new round and returns its verdict.
-func (m *monitor) observeNow(ctx context.Context) cluster.Verdict {
-	ctx, cancel := context.WithTimeout(ctx, roundTimeout)
-	defer cancel()
-	return m.observe(ctx)
-}
-
 // reportStalls checks whether the stalls were followed by elections or expired leases, and
 // publishes one event per stall. If ctx ends first, the events report those consequences as
 // unknown.
@@ -309,20 +302,6 @@ func stallEvent(s cluster.Stall, member string, voters cluster.Opt[int]) event {
 		s.Election = cluster.Opt[bool]{}
 	}
 	return newEvent(store.MemberStalled, member, s.Describe(member), attrs...)
-}
-
-// recentStalls returns each member's recent stalls for the health checks, or nil if there are none.
-func recentStalls(all map[cluster.ID]Stalls) (recent map[cluster.ID][]cluster.Stall) {
-	for id, s := range all {
-		if len(s.Recent) == 0 {
-			continue
-		}
-		if recent == nil {
-			recent = map[cluster.ID][]cluster.Stall{}
-		}
-		recent[id] = s.Recent
-	}
-	return recent
 }
 
 // termTracker remembers when the current raft term was first seen, to tell whether there was an election.

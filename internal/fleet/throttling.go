@@ -146,13 +146,8 @@ func (t *throttlingTracker) endInterval(r throttlingReading, threshold time.Dura
 
 // slowShare returns the share of the recent probes that were slow. The caller must hold mu.
 func (t *throttlingTracker) slowShare() float64 {
-	var slow, all int
-	for _, p := range t.recent {
-		slow += p.Count
-	}
-	for _, c := range t.counted {
-		all += c.probes
-	}
+	slow := lists.Sum(t.recent, func(p check.SlowProbes) int { return p.Count })
+	all := lists.Sum(t.counted, func(c probeCount) int { return c.probes })
 	return float64(slow) / float64(max(all, 1))
 }
 

@@ -34,7 +34,7 @@ func RequestLatenciesOf(v *fleet.View) []RequestLatency {
 			continue
 		}
 
-		for _, l := range v.Usage[m.ID].RequestLatencies() {
+		for _, l := range v.Usage[m.ID].RequestLatencies {
 			all = append(all, RequestLatency{
 				Member: m.Label, Op: l.Op, Source: l.Source, Period: round(l.Period.Seconds()), Count: l.Durations.Count, Slow: l.Slow(),
 				P50: l.Quantile(0.5).Ptr(), P95: l.Quantile(0.95).Ptr(), P99: l.Quantile(0.99).Ptr(),

@@ -210,6 +210,6 @@ func SlowRequests(op string, slow, all uint64) func(*fleet.View) {
 		},
 	}
 	return func(v *fleet.View) {
-		v.Usage = map[cluster.ID]fleet.Usage{2: fleet.Usage{}.WithRequestLatencies([]cluster.RequestLatency{latency})}
+		v.Usage = map[cluster.ID]fleet.Usage{2: {RequestLatencies: []cluster.RequestLatency{latency}}}
 	}
 }
