@@ -113,44 +113,45 @@ func (a Answer) Reading(clusterID ID) (Reading, bool) {
 	return Reading{from.Member, n}, known && n > 0 && a.Read.Confirmed() && from.Cluster == clusterID && from.Member != 0
 }
 
-// nextSuspicion returns each member's suspicion score after this round.
+// nextSuspicion returns the suspicion scores after this round, for the members that have an endpoint.
+func (m RevisionMark) nextSuspicion(v *Verdict, endpoints map[ID]string) map[ID]int {
+	suspicion := map[ID]int{}
+	for id, missing := range v.missingRevisions(func(id ID) bool { return endpoints[id] != "" }) {
+		suspicion[id] = m.suspicion[id] + int(min(missing, maxSuspicionPerRound))
+	}
+	return suspicion
+}
+
+// MayHaveDiverged reports whether any member seems to lack revisions. That is only a hint, because etcd does not
+// sample the revision and the applied index atomically.
+func (v *Verdict) MayHaveDiverged() bool {
+	return len(v.missingRevisions(func(ID) bool { return true })) > 0
+}
+
+// missingRevisions compares the selected members, and returns how many revisions each suspect seems to lack.
 //
 // The high-water mark alone cannot detect divergence in a busy cluster, because even a member that has lost
 // writes exceeds the mark by the next round. However, a raft entry raises the revision by at most one, so a
 // member that is n applied entries behind another should be at most n revisions behind. A larger gap makes it
 // suspect.
-func (m RevisionMark) nextSuspicion(v *Verdict, endpoints map[ID]string) map[ID]int {
-	type position struct {
-		member            ID
-		applied, revision int64
-	}
-	var positions []position
+func (v *Verdict) missingRevisions(selected func(ID) bool) map[ID]int64 {
+	var compared []*Status
 	for i := range v.Members {
-		id, st := v.Members[i].ID, v.Members[i].Status
-		if st == nil || endpoints[id] == "" {
-			continue
-		}
-		applied, hasApplied := st.Applied.Get()
-		if revision, ok := st.Revision.Get(); ok && hasApplied {
-			positions = append(positions, position{id, int64(applied), revision})
+		if st := v.Members[i].Status; st != nil && st.Applied.OK && st.Revision.OK && selected(v.Members[i].ID) {
+			compared = append(compared, st)
 		}
 	}
 
-	var suspicion map[ID]int
-	for _, p := range positions {
-		var missingRevisions int64
-		for _, other := range positions {
-			missingRevisions = max(missingRevisions, other.revision-p.revision-max(other.applied-p.applied, 0))
+	missing := map[ID]int64{}
+	for _, behind := range compared {
+		for _, ahead := range compared {
+			entries := max(int64(ahead.Applied.Or(0))-int64(behind.Applied.Or(0)), 0)
+			if gap := ahead.Revision.Or(0) - behind.Revision.Or(0) - entries; gap > missing[behind.MemberID] {
+				missing[behind.MemberID] = gap
+			}
 		}
-		if missingRevisions == 0 {
-			continue
-		}
-		if suspicion == nil {
-			suspicion = map[ID]int{}
-		}
-		suspicion[p.member] = m.suspicion[p.member] + int(min(missingRevisions, maxSuspicionPerRound))
 	}
-	return suspicion
+	return missing
 }
 
 // hasSuspect reports whether any member's score has reached suspicionThreshold.

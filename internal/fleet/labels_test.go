@@ -97,7 +97,7 @@ func TestNoSampleIsRecordedAfterMemberRemoval(t *testing.T) {
 		removal.Go(func() { m.record(observe.Round{Verdict: labelled(true, nil)}) })
 		<-time.After(50 * time.Millisecond) // Simulated time would stand still while the round waits for a lock.
 	}
-	m.Probed(observe.ProbeResult{Member: 1, Op: observe.OpWrite, Ended: time.Now(), Latencies: []time.Duration{time.Millisecond}})
+	m.recordProbe(observe.ProbeResult{Member: 1, Op: observe.OpWrite, Ended: time.Now(), Latencies: []time.Duration{time.Millisecond}})
 	removal.Wait()
 
 	if last := sink.of("c"); last != "without m1" {

@@ -13,8 +13,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
-// Probed implements observe.ProbeSink.
-func (m *monitor) Probed(r observe.ProbeResult) {
+// recordProbe passes the result of a probe to everything that measures latency or availability.
+func (m *monitor) recordProbe(r observe.ProbeResult) {
 	m.sampleMu.RLock()
 	defer m.sampleMu.RUnlock()
 

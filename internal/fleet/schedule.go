@@ -67,7 +67,7 @@ func (m *monitor) run(ctx context.Context, sched Schedule) {
 		o := probeOptions(sched, m.size)
 		o.Delay = startOffset
 		o.SkipWrite = m.writeProbeGuard(first.Add(2 * sched.MetricsInterval))
-		m.observer.Probe(ctx, &wg, o, m)
+		m.observer.Probe(ctx, &wg, o, m.recordProbe)
 	}
 	if cfg, _ := m.settings(); sched.Digest && !cfg.NoMemberMetrics {
 		m.scheduleDigests(ctx, &wg, startOffset, sched.MetricsInterval)

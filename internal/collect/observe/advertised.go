@@ -21,9 +21,6 @@ type Advertised struct {
 	// URL is exactly as the member advertises it. It is untrusted input.
 	URL       string
 	Reachable bool
-	// Reason explains why the URL is unreachable. It is empty if the URL is reachable or was not
-	// dialled.
-	Reason cluster.Reason
 }
 
 // Advertised returns the result of the last reachability check of the members' advertised client
@@ -70,7 +67,7 @@ func (o *Observer) checkAdvertised(ctx context.Context, list []cluster.ListedMem
 	}
 	var wg sync.WaitGroup
 	for i := range results {
-		wg.Go(func() { results[i].Reachable, results[i].Reason = o.reachable(ctx, results[i]) })
+		wg.Go(func() { results[i].Reachable = o.reachable(ctx, results[i]) })
 	}
 	wg.Wait()
 	return results
@@ -78,37 +75,31 @@ func (o *Observer) checkAdvertised(ctx context.Context, list []cluster.ListedMem
 
 // reachable reports whether the advertised URL leads to the expected member. It sends no request if
 // an open connection already proves this.
-func (o *Observer) reachable(ctx context.Context, a Advertised) (bool, cluster.Reason) {
+func (o *Observer) reachable(ctx context.Context, a Advertised) bool {
 	urls := o.dialableURLs([]string{a.URL})
 	if len(urls) == 0 {
-		return false, "" // We do not dial this address, for example because it is local to the member's host.
+		return false // We do not dial this address, for example because it is local to the member's host.
 	}
 	u := urls[0]
 
-	for _, e := range o.currentEndpoints() {
-		if !cluster.SameEndpoint(e.URL, u) || etcd.Secure(e.URL) != etcd.Secure(u) {
-			continue
-		}
-		if e.Connected() && e.member() == a.Member {
-			return true, ""
-		}
+	provesIt := func(e *endpoint) bool {
+		sameURL := cluster.SameEndpoint(e.URL, u) && etcd.Secure(e.URL) == etcd.Secure(u)
+		return sameURL && e.Connected() && e.member() == a.Member
+	}
+	if slices.ContainsFunc(o.currentEndpoints(), provesIt) {
+		return true
 	}
 
 	e, err := o.dial(etcd.Address{URL: u, Advertised: true}, a.Member)
 	if err != nil {
-		return false, cluster.ReasonOther
+		return false
 	}
 	defer e.Close()
 	st, fail := e.Status(ctx)
-	switch {
-	case fail != nil && (fail.Reason == cluster.ReasonAuth || fail.Reason == cluster.ReasonDenied):
-		return true, "" // an etcd member responds, but does not reveal its ID
-	case fail != nil:
-		return false, fail.Reason
-	case st.MemberID != a.Member:
-		return false, cluster.ReasonWrongMember
+	if fail != nil { // A member may respond without revealing its ID.
+		return fail.Reason == cluster.ReasonAuth || fail.Reason == cluster.ReasonDenied
 	}
-	return true, ""
+	return st.MemberID == a.Member
 }
 
 // checkIdentity turns the answer into a failure if the wrong member responded at an advertised

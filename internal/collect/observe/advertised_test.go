@@ -18,19 +18,14 @@ func TestWrongAdvertisedURLIsReported(t *testing.T) {
 		f := newFake(t, 3)
 		c := newObserver(t, f.Endpoints())
 		healthy3().check(t, "healthy", judge(t, c))
-		expectAdvertised(t, c, map[string]cluster.Reason{
-			f.Endpoints()[0]: "", f.Endpoints()[1]: "", f.Endpoints()[2]: "",
-		})
+		expectAdvertised(t, c, f.Endpoints())
 		advertiseFake(f, map[int]string{1: deadEndpoint(t), 2: f.Server(0).URL})
 		judge(t, c)
 		healthy3().check(t, "two advertise wrong URLs", judge(t, c))
 		found := c.checkAdvertised(t.Context(), c.list)
 		for _, a := range found {
-			want := map[cluster.ID]cluster.Reason{
-				cluster.ID(f.Server(1).ID): cluster.ReasonRefused, cluster.ID(f.Server(2).ID): cluster.ReasonWrongMember,
-			}[a.Member]
-			if a.Reachable != (want == "") || a.Reason != want {
-				t.Errorf("%s at %s: reachable %v, %q, want %q", a.Member, a.URL, a.Reachable, a.Reason, want)
+			if want := a.Member == cluster.ID(f.Server(0).ID); a.Reachable != want {
+				t.Errorf("%s at %s: reachable %v, want %v", a.Member, a.URL, a.Reachable, want)
 			}
 		}
 		if len(found) != 3 {
@@ -80,12 +75,12 @@ func TestOtherClusterAtAdvertisedURLsIsIgnored(t *testing.T) {
 }
 
 // expectAdvertised checks the advertised URLs, as the ticker does.
-func expectAdvertised(t *testing.T, c *Observer, want map[string]cluster.Reason) {
+func expectAdvertised(t *testing.T, c *Observer, want []string) {
 	t.Helper()
 	c.RefreshAdvertised()
 	etcdtest.Eventually(t, startsWithin, "the advertised URLs to be tried", func() bool { return len(c.Advertised()) == len(want) })
 	for _, a := range c.Advertised() {
-		if reason, ok := want[a.URL]; !ok || reason != a.Reason || !a.Reachable {
+		if !slices.Contains(want, a.URL) || !a.Reachable {
 			t.Errorf("%+v, want %v", a, want)
 		}
 	}

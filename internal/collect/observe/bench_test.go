@@ -122,7 +122,7 @@ func BenchmarkProbes(b *testing.B) {
 // probeOnce takes one sample of each kind from every member.
 func probeOnce(b *testing.B, c *Observer) {
 	s := &samples{}
-	p := &prober{observer: c, sink: s}
+	p := &prober{observer: c, record: s.Probed}
 	for _, e := range c.memberEndpoints() {
 		p.start(b.Context(), e, &e.queues.serializable, OpReadSerializable)
 		p.start(b.Context(), e, &e.queues.linearizable, OpReadLinearizable)

@@ -9,7 +9,7 @@ import (
 )
 
 // failureTracker records the background requests, such as hashes and watches, whose last attempt
-// failed. The zero value is ready to use.
+// failed.
 type failureTracker struct {
 	mu     sync.Mutex // guards failed
 	failed map[requestKey]cluster.Failure
@@ -28,13 +28,9 @@ func (m *failureTracker) record(r requestKey, f *cluster.Failure) {
 	defer m.mu.Unlock()
 	if f == nil {
 		delete(m.failed, r)
-		return
+	} else {
+		m.failed[r] = *f
 	}
-
-	if m.failed == nil {
-		m.failed = map[requestKey]cluster.Failure{}
-	}
-	m.failed[r] = *f
 }
 
 // replace replaces all recorded failures for the subject with the given ones.
@@ -42,10 +38,6 @@ func (m *failureTracker) replace(s cluster.Subject, failed map[requestKey]cluste
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	maps.DeleteFunc(m.failed, func(r requestKey, _ cluster.Failure) bool { return r.subject == s })
-	if m.failed == nil {
-		m.failed = failed
-		return
-	}
 	maps.Copy(m.failed, failed)
 }
 

@@ -179,7 +179,7 @@ func TestTimedOutBackgroundCheckIsReported(t *testing.T) {
 		{
 			subject: cluster.SubjectWriteProbe, after: 5 * time.Second,
 			ask: func(ctx context.Context, c *Observer, _ cluster.Verdict) {
-				c.Probe(ctx, new(sync.WaitGroup), ProbeOptions{Interval: time.Minute, Samples: 1, Write: true}, &samples{})
+				c.Probe(ctx, new(sync.WaitGroup), ProbeOptions{Interval: time.Minute, Samples: 1, Write: true}, new(samples).Probed)
 			},
 		},
 	} {

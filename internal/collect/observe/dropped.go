@@ -50,14 +50,11 @@ func isDown(a cluster.Answer) bool {
 
 // isLeaderless reports whether voters have responded, but none of them has a leader. Failed reads would not show
 // that, because the cluster may merely be slow.
-func isLeaderless(members []cluster.Member) (leaderless bool) {
-	for i := range members {
-		if cluster.IsTrue(members[i].HasLeader) {
-			return false
-		}
-		leaderless = leaderless || members[i].HasLeader.OK
+func isLeaderless(members []cluster.Member) bool {
+	reports := func(hasLeader bool) bool {
+		return slices.ContainsFunc(members, func(m cluster.Member) bool { return m.HasLeader == cluster.Known(hasLeader) })
 	}
-	return leaderless
+	return reports(false) && !reports(true)
 }
 
 // ownerOf returns the member against which a failure at the endpoint counts, or the zero value. The caller must

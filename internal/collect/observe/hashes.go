@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -108,7 +109,7 @@ func (o *Observer) diverged(ctx context.Context, v cluster.Verdict) bool {
 	}
 
 	for range divergenceRounds {
-		if confirmed() || !mayHaveDiverged(v) {
+		if confirmed() || !v.MayHaveDiverged() {
 			break
 		}
 		v = o.Observe(ctx).Verdict
@@ -116,37 +117,13 @@ func (o *Observer) diverged(ctx context.Context, v cluster.Verdict) bool {
 	return confirmed()
 }
 
-// mayHaveDiverged reports whether the revision gap between any two members exceeds the gap between
-// their applied indexes. That should be impossible, because a raft entry raises the revision by at
-// most one. It is only a hint, however, because etcd does not sample the two values atomically.
-func mayHaveDiverged(v cluster.Verdict) bool {
-	hasPosition := func(m cluster.Member) bool { return m.Status != nil && m.Status.Revision.OK && m.Status.Applied.OK }
-	for _, ahead := range v.Members {
-		for _, behind := range v.Members {
-			if !hasPosition(ahead) || !hasPosition(behind) {
-				continue
-			}
-			entries := max(int64(ahead.Status.Applied.Or(0))-int64(behind.Status.Applied.Or(0)), 0)
-			if ahead.Status.Revision.Or(0)-behind.Status.Revision.Or(0) > entries {
-				return true
-			}
-		}
-	}
-	return false
-}
-
 // endpointsWithLeaderLast returns an endpoint for each member that has ever responded, with the leader at the
 // end.
 func (o *Observer) endpointsWithLeaderLast(leader cluster.ID) []MemberEndpoint {
-	var followers, last []MemberEndpoint
-	for _, m := range o.Members() {
-		if m.Member == leader {
-			last = append(last, m)
-		} else {
-			followers = append(followers, m)
-		}
-	}
-	return append(followers, last...)
+	members := o.Members()
+	isLeader := func(m MemberEndpoint) bool { return m.Member == leader }
+	last := lists.Filter(members, isLeader)
+	return append(slices.DeleteFunc(members, isLeader), last...)
 }
 
 // hash requests one member's hash at the given revision, and reports whether the request timed out.

@@ -196,7 +196,7 @@ func TestCloseDuringRoundReleasesResources(t *testing.T) {
 			var wg sync.WaitGroup
 			wg.Go(func() { c.Observe(context.Background()) })
 			ctx, cancel := context.WithCancel(t.Context())
-			c.Probe(ctx, &wg, ProbeOptions{Interval: time.Second, Samples: 100}, &samples{})
+			c.Probe(ctx, &wg, ProbeOptions{Interval: time.Second, Samples: 100}, new(samples).Probed)
 			etcdtest.Eventually(t, 10*time.Second, "probes of all", func() bool { return c.Dialer().Calls()["KV/Range"] > 9 })
 			wantTakes(t, 0, func() {
 				c.Close()

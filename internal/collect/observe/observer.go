@@ -141,6 +141,7 @@ func New(opts Options) (*Observer, error) {
 	}
 	o := &Observer{opts: opts, dialer: dialer, searches: map[memberURL]searchState{}, lastAddresses: map[memberURL]*lastAddress{}}
 	o.ctx, o.cancel = context.WithCancel(context.Background())
+	o.failures.failed = map[requestKey]cluster.Failure{}
 	o.rounds.start = o.startRound
 	o.rounds.grace = roundGrace
 	if err := o.SetEndpoints(opts.Cluster.Endpoints); err != nil {
@@ -264,8 +265,8 @@ func guessPeers(endpoints []string) []cluster.ListedMember {
 
 		// Skip loopback addresses. Peers do not use them, so the peer certificate may not be valid for
 		// them.
-		if host := u.Hostname(); host != "localhost" && !net.ParseIP(host).IsLoopback() {
-			list = append(list, cluster.ListedMember{PeerURLs: []string{"https://" + net.JoinHostPort(host, "2380")}})
+		if !etcd.Loopback(e) {
+			list = append(list, cluster.ListedMember{PeerURLs: []string{"https://" + net.JoinHostPort(u.Hostname(), "2380")}})
 		}
 	}
 	return list
@@ -282,13 +283,11 @@ type MemberEndpoint struct {
 
 // Members returns one endpoint for each member that has ever responded.
 func (o *Observer) Members() []MemberEndpoint {
-	var out []MemberEndpoint
-	for _, e := range o.memberEndpoints() {
+	return lists.Map(o.memberEndpoints(), func(e *endpoint) MemberEndpoint {
 		e.mu.Lock()
-		out = append(out, MemberEndpoint{Address: e.Address, Conn: e.Conn, Member: e.behind.Member.Member, QuotaMissing: e.quotaMissing})
-		e.mu.Unlock()
-	}
-	return out
+		defer e.mu.Unlock()
+		return MemberEndpoint{Address: e.Address, Conn: e.Conn, Member: e.behind.Member.Member, QuotaMissing: e.quotaMissing}
+	})
 }
 
 // Blocked returns the endpoints that accept connections, but did not return a Status in time. A member that is being

@@ -22,7 +22,7 @@ type probed struct {
 	op     string
 }
 
-// samples is a ProbeSink that keeps all samples.
+// samples keeps all samples.
 type samples struct {
 	mu        sync.Mutex                  // guards the fields below
 	at        map[probed][]time.Time      // of each request that was answered
@@ -84,7 +84,7 @@ func probe(t *testing.T, c *Observer, o ProbeOptions) (s *samples, stop func()) 
 	s = &samples{}
 	ctx, cancel := context.WithCancel(t.Context())
 	var wg sync.WaitGroup
-	c.Probe(ctx, &wg, o, s)
+	c.Probe(ctx, &wg, o, s.Probed)
 	stop = func() {
 		cancel()
 		wg.Wait()

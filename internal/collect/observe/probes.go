@@ -20,11 +20,6 @@ const (
 	OpWrite            = "write"
 )
 
-// ProbeSink receives the results of latency probes. It is called concurrently.
-type ProbeSink interface {
-	Probed(ProbeResult)
-}
-
 // ProbeResult is the outcome of one request.
 type ProbeResult struct {
 	Member  cluster.ID // 0 unless exactly one known member is behind the endpoint
@@ -75,9 +70,10 @@ type probeQueues struct{ linearizable, serializable, write probeQueue }
 
 // Probe samples latency in the background until ctx ends. Probes are spread evenly over the
 // interval and the members, because simultaneous probes would delay each other. Use wg to wait
-// until the last probe has finished and the write probe's key has been deleted.
-func (o *Observer) Probe(ctx context.Context, wg *sync.WaitGroup, opts ProbeOptions, sink ProbeSink) {
-	p := &prober{observer: o, opts: opts, sink: sink, writer: writeProber{observer: o, key: opts.Key}}
+// until the last probe has finished and the write probe's key has been deleted. The results go to record, which
+// is called concurrently.
+func (o *Observer) Probe(ctx context.Context, wg *sync.WaitGroup, opts ProbeOptions, record func(ProbeResult)) {
+	p := &prober{observer: o, opts: opts, record: record, writer: writeProber{observer: o, key: opts.Key}}
 	background.Repeat(ctx, &p.inFlight, opts.Delay, func() time.Duration { return p.next(ctx) })
 	wg.Add(1)
 	context.AfterFunc(ctx, func() {
@@ -99,7 +95,7 @@ func (o *Observer) IsProbed(member cluster.ID) bool {
 type prober struct {
 	observer *Observer
 	opts     ProbeOptions
-	sink     ProbeSink
+	record   func(ProbeResult)
 	writer   writeProber
 	inFlight sync.WaitGroup // running probes
 
@@ -147,26 +143,24 @@ func (p *prober) beginCycle() bool {
 	p.memberInterval = p.sampleInterval / time.Duration(len(p.pending))
 	// Every write is a raft proposal that involves the whole cluster, so each cycle writes through
 	// only one member.
-	if p.opts.Write {
-		if suspended := p.writeSuspended(); !suspended {
-			p.writeTarget = p.pending[p.cycles%len(p.pending)]
-		}
+	if p.opts.Write && p.mayWrite() {
+		p.writeTarget = p.pending[p.cycles%len(p.pending)]
 	}
 	p.cycles++
 	return true
 }
 
-// writeSuspended reports whether to skip this cycle's write probe, and records the reason.
-func (p *prober) writeSuspended() bool {
+// mayWrite reports whether to send this cycle's write probe, and records the reason if not.
+func (p *prober) mayWrite() bool {
 	if p.opts.SkipWrite == nil {
-		return false
+		return true
 	}
 
 	suspended, why := p.opts.SkipWrite()
 	if why != nil {
 		p.recordWrite(OpWrite, why)
 	}
-	return suspended
+	return !suspended
 }
 
 // onlyDiscovered reports whether the member behind the endpoint has no configured endpoint, working or not.
@@ -210,7 +204,7 @@ func (p *prober) drain(ctx context.Context, e *endpoint, q *probeQueue, op strin
 		}
 		down := r.Failure != "" && r.Failure.Down()
 		r.Turned = q.down.Swap(down) != down
-		p.sink.Probed(r)
+		p.record(r)
 		afterTimeout = r.Failure == cluster.ReasonTimeout
 	}
 }

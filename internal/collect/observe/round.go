@@ -1,6 +1,7 @@
 package observe
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -410,15 +411,10 @@ func (r *round) memberListSource() *query {
 	r.observer.mu.Lock()
 	url := r.observer.memberListURL
 	r.observer.mu.Unlock()
-	for _, q := range r.queries {
-		if q.endpoint.URL == url {
-			return q
-		}
-	}
 	if len(r.queries) == 0 {
 		return nil
 	}
-	return r.queries[0]
+	return cmp.Or(lists.First(r.queries, func(q *query) bool { return q.endpoint.URL == url }), r.queries[0])
 }
 
 // fetchMemberListWithFallback requests the member list from one endpoint and, if that fails, from
