@@ -13,6 +13,8 @@ import (
 	"time"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
 // maxValueBytes is the length in bytes at which a logged value is truncated, because errors from remote
@@ -74,18 +76,6 @@ func (s *sink) renderValue(v any) (out any) {
 		return sanitize(x.String())
 	}
 
-	switch rv.Kind() {
-	case reflect.Bool:
-		return rv.Bool()
-	case reflect.Int, reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64:
-		return rv.Int()
-	case reflect.Uint, reflect.Uint8, reflect.Uint16, reflect.Uint32, reflect.Uint64, reflect.Uintptr:
-		return rv.Uint()
-	case reflect.Float32, reflect.Float64:
-		return jsonSafeFloat(rv.Float())
-	case reflect.String:
-		return sanitize(rv.String())
-	}
 	return s.encodeJSON(v)
 }
 
@@ -122,11 +112,7 @@ func jsonSafeFloat(f float64) any {
 // escape line breaks and NUL.
 func sanitize(text string) string {
 	if n := len(text); n > maxValueBytes {
-		cut := maxValueBytes
-		for cut > maxValueBytes-utf8.UTFMax && !utf8.RuneStart(text[cut]) {
-			cut--
-		}
-		text = fmt.Sprintf("%s... (%d bytes)", text[:cut], n)
+		text = display.Truncate(text, maxValueBytes, fmt.Sprintf("... (%d bytes)", n))
 	}
 	return Masked(strings.Map(func(r rune) rune {
 		if unprintable(r) {
