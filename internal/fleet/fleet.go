@@ -330,19 +330,7 @@ func (f *Fleet) MemberMetrics(ctx context.Context, name string, member cluster.I
 		return nil, err
 	}
 	m.refs.Add(1)
-	return &metricsBody{ReadCloser: body, release: sync.OnceFunc(m.refs.Done)}, nil
-}
-
-// metricsBody keeps a monitor open until its reader is closed.
-type metricsBody struct {
-	io.ReadCloser
-	release func()
-}
-
-// Close implements io.Closer.
-func (h *metricsBody) Close() error {
-	defer h.release()
-	return h.ReadCloser.Close()
+	return etcd.OnClose(body, m.refs.Done), nil
 }
 
 // acquire returns the current monitors. They stay usable until release is called.

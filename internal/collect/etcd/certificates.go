@@ -126,9 +126,6 @@ func (t *trust) record(endpoint, kind, host string, chain []*x509.Certificate) {
 	c := &t.certificates
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.byEndpoint == nil {
-		c.byEndpoint = map[string]presented{}
-	}
 	c.byEndpoint[endpoint] = c.byEndpoint[endpoint].followedBy(certs, time.Now())
 	delete(c.unseen, endpoint)
 }
@@ -153,14 +150,9 @@ func (c *certificates) recordMiss(endpoint string, began time.Time) {
 func (c *certificates) recordFailure(endpoint string, f *cluster.Failure) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if _, seen := c.byEndpoint[endpoint]; seen {
-		return
+	if _, seen := c.byEndpoint[endpoint]; !seen {
+		c.unseen[endpoint] = *f
 	}
-
-	if c.unseen == nil {
-		c.unseen = map[string]cluster.Failure{}
-	}
-	c.unseen[endpoint] = *f
 }
 
 // PeerCertificateFailures returns the peer URLs whose certificates could not be read, with the reasons.
@@ -340,7 +332,7 @@ func certificatesOf(file, kind string, last []cluster.Certificate) []cluster.Cer
 			certs = append(certs, certificateOf(x, cluster.Certificate{File: file, Kind: kind}))
 		}
 	}
-	if kind == "client" && len(found) > 0 {
+	if kind == "client" {
 		certs[0].CommonName = cluster.SafeLabel(found[0].Subject.CommonName)
 	}
 	return certs

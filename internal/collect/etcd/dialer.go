@@ -57,12 +57,8 @@ type Dialer struct {
 // NewDialer returns an error if the TLS files cannot be used now. If they break
 // later, their last good content stays in use.
 func NewDialer(o Options) (*Dialer, error) {
-	if o.LocalTimeout <= 0 {
-		o.LocalTimeout = LocalTimeout
-	}
-	if o.LinearizableTimeout <= 0 {
-		o.LinearizableTimeout = LinearizableTimeout
-	}
+	o.LocalTimeout = cmp.Or(o.LocalTimeout, LocalTimeout)
+	o.LinearizableTimeout = cmp.Or(o.LinearizableTimeout, LinearizableTimeout)
 	o.Handshakes = cmp.Or(o.Handshakes, NewHandshakeLimiter())
 	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
 	log := o.Logger.With("cluster", o.Cluster.Name)

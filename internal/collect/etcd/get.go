@@ -25,18 +25,22 @@ func (c *Conn) Get(ctx context.Context, path string) (*http.Response, error) {
 		l.release()
 		return nil, err
 	}
-	r.Body = &responseBody{ReadCloser: r.Body, done: sync.OnceFunc(l.release)}
+	r.Body = OnClose(r.Body, l.release)
 	return r, nil
 }
 
-// responseBody is a response that keeps its connection in use until it is closed.
-type responseBody struct {
+// OnClose returns a body that calls done once it has been closed.
+func OnClose(body io.ReadCloser, done func()) io.ReadCloser {
+	return &releasingBody{ReadCloser: body, done: sync.OnceFunc(done)}
+}
+
+type releasingBody struct {
 	io.ReadCloser
 	done func()
 }
 
 // Close implements io.Closer.
-func (a *responseBody) Close() error {
-	defer a.done()
-	return a.ReadCloser.Close()
+func (b *releasingBody) Close() error {
+	defer b.done()
+	return b.ReadCloser.Close()
 }

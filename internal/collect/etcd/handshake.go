@@ -27,16 +27,22 @@ const (
 	probeTimeout = 500 * time.Millisecond
 )
 
-// handshake starts TLS on the connection, which it closes if that fails.
-func handshake(ctx context.Context, raw net.Conn, config *tls.Config, dial dialFunc) (net.Conn, error) {
+// establish opens a connection, and starts TLS on it unless config is nil.
+func establish(ctx context.Context, dial dialFunc, config *tls.Config, resolved func()) (net.Conn, error) {
+	raw, err := dial(ctx, resolved)
+	if err != nil || config == nil {
+		return raw, err
+	}
+
 	conn := tls.Client(raw, config)
-	err := conn.HandshakeContext(ctx)
+	err = conn.HandshakeContext(ctx)
 	switch {
 	case err == nil:
 		return conn, nil
 	case hungUp(err) && speaksPlain(ctx, dial):
 		err = errPlainPort
 	}
+
 	_ = raw.Close()
 	return nil, err
 }
@@ -158,25 +164,16 @@ func hungUp(err error) bool {
 // speaksTLS reports whether the endpoint responds to a TLS handshake, even with
 // an error.
 func speaksTLS(ctx context.Context, dial dialFunc) bool {
-	conn, err := dialProbe(ctx, dial)
-	if err != nil {
-		return false
-	}
-	defer func() { _ = conn.Close() }()
-	// Nothing is sent over this connection, so the server's identity does not
-	// matter.
-	err = tls.Client(conn, &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"h2"}}).HandshakeContext(ctx)
-	return err == nil || strings.Contains(err.Error(), "remote error: tls:")
+	return probe(ctx, dial, func(conn net.Conn) bool {
+		// Nothing is sent over this connection, so the server's identity does not matter.
+		err := tls.Client(conn, &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"h2"}}).HandshakeContext(ctx)
+		return err == nil || strings.Contains(err.Error(), "remote error: tls:")
+	})
 }
 
 // speaksPlain reports whether the endpoint speaks HTTP/2 without TLS.
 func speaksPlain(ctx context.Context, dial dialFunc) bool {
-	conn, err := dialProbe(ctx, dial)
-	if err != nil {
-		return false
-	}
-	defer func() { _ = conn.Close() }()
-	return exchangeSettings(conn) == nil
+	return probe(ctx, dial, func(conn net.Conn) bool { return exchangeSettings(conn) == nil })
 }
 
 // exchangeSettings begins HTTP/2, and returns nil once the server does so too.
@@ -196,14 +193,17 @@ func exchangeSettings(conn net.Conn) error {
 	return writeErr
 }
 
-// dialProbe opens another connection for a short check.
-func dialProbe(ctx context.Context, dial dialFunc) (net.Conn, error) {
+// probe runs a short check on another connection. It returns false if there is none.
+func probe(ctx context.Context, dial dialFunc, check func(net.Conn) bool) bool {
 	end := time.Now().Add(probeTimeout)
 	ctx, cancel := context.WithDeadline(ctx, end)
 	defer cancel()
+
 	conn, err := dial(ctx, func() {})
 	if err != nil {
-		return nil, err
+		return false
 	}
-	return conn, conn.SetDeadline(end)
+	defer func() { _ = conn.Close() }()
+
+	return conn.SetDeadline(end) == nil && check(conn)
 }

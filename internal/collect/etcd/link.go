@@ -68,18 +68,10 @@ func (l *link) open(ctx context.Context, dial dialFunc, config *tls.Config, time
 	attempt, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
-	raw, err := dial(attempt, l.resolved)
+	raw, err := establish(attempt, dial, config, l.resolved)
 	if err != nil {
 		l.end(err)
 		return
-	}
-
-	if config != nil {
-		raw, err = handshake(attempt, raw, config, dial)
-		if err != nil {
-			l.end(err)
-			return
-		}
 	}
 
 	h2, err := newHTTP2(attempt, &trackedConn{Conn: raw, ctx: ctx, link: l, dial: dial})

@@ -81,36 +81,31 @@ func (l *login) current() string {
 // ensure logs in unless there is already a token other than stale. Callers share
 // one attempt, which may outlive them.
 func (l *login) ensure(ctx context.Context, stale string) {
+	if inFlight := l.begin(stale); inFlight != nil {
+		background.Await(ctx, inFlight)
+	}
+}
+
+// begin starts a login if one is needed and due. It returns the channel of the running login, or nil.
+func (l *login) begin(stale string) <-chan struct{} {
 	l.mu.Lock()
+	defer l.mu.Unlock()
 	if l.token != stale {
-		l.mu.Unlock()
-		return
+		return nil
 	}
 
-	if l.inFlight == nil {
-		pause := loginPause
-		if l.err == nil {
-			pause = renewPause
-		}
-		if time.Since(l.tried) < pause {
-			l.mu.Unlock()
-			return
-		}
-
+	pause := loginPause
+	if l.err == nil {
+		pause = renewPause
+	}
+	if l.inFlight == nil && time.Since(l.tried) >= pause {
 		l.tried = time.Now()
 		done := make(chan struct{})
-		started := l.conn.channel.background.Go(func() { l.try(done) })
-		if !started {
-			l.mu.Unlock()
-			return // the connection is closed
+		if started := l.conn.channel.background.Go(func() { l.try(done) }); started { // Otherwise, the connection is closed.
+			l.inFlight = done
 		}
-		l.inFlight = done
 	}
-
-	inFlight := l.inFlight
-	l.mu.Unlock()
-
-	background.Await(ctx, inFlight)
+	return l.inFlight
 }
 
 func (l *login) try(done chan struct{}) {

@@ -152,15 +152,9 @@ func (c *Conn) greet(ctx context.Context, open *link) error {
 	attempt, cancel := context.WithTimeout(ctx, c.channel.timeout)
 	defer cancel()
 
-	conn, err := c.channel.dial(attempt, func() {})
+	conn, err := establish(attempt, c.channel.dial, c.channel.tls, func() {})
 	if err != nil {
 		return err
-	}
-	if c.channel.tls != nil {
-		conn, err = handshake(attempt, conn, c.channel.tls, c.channel.dial)
-		if err != nil {
-			return err
-		}
 	}
 	defer func() { _ = conn.Close() }()
 	detach := context.AfterFunc(ctx, func() { _ = conn.Close() })

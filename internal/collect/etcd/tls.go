@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
@@ -35,6 +36,7 @@ type trust struct {
 // newTrust reads the files once, and returns an error if one cannot be used.
 func newTrust(files config.TLS, log *slog.Logger) (*trust, error) {
 	t := &trust{files: files, log: log, problems: map[string]string{}}
+	t.certificates.byEndpoint, t.certificates.unseen = map[string]presented{}, map[string]cluster.Failure{}
 	if _, err := t.currentRoots(); err != nil {
 		return nil, err
 	}

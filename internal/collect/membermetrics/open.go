@@ -11,6 +11,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
 
 // Open requests the member's own metrics, as text of at most 4 MiB. Reading them to the end
@@ -47,7 +48,7 @@ func (r *Reader) Open(ctx context.Context, member cluster.ID) (io.ReadCloser, er
 		}
 		return nil
 	}
-	return &parsingBody{body: body, cancel: cancel, parser: newParser(r.memberIDs()), done: done}, nil
+	return &parsingBody{ReadCloser: etcd.OnClose(body, cancel), parser: newParser(r.memberIDs()), done: done}, nil
 }
 
 // sourceOf returns the source of the member's metrics. If it is not known, it first identifies all
@@ -112,14 +113,13 @@ func (r *Reader) lookElsewhere(broken *source) {
 // parsingBody is a response body that is parsed while the caller reads it. The result is dropped
 // unless the caller reads to the end.
 type parsingBody struct {
-	body   io.ReadCloser
-	cancel context.CancelFunc
+	io.ReadCloser
 	parser *parser // nil after the end or an error
 	done   func(exposition) error
 }
 
 func (s *parsingBody) Read(p []byte) (int, error) {
-	n, err := s.body.Read(p)
+	n, err := s.ReadCloser.Read(p)
 	if s.parser == nil {
 		return n, err
 	}
@@ -133,9 +133,4 @@ func (s *parsingBody) Read(p []byte) (int, error) {
 		s.parser = nil
 	}
 	return n, err
-}
-
-func (s *parsingBody) Close() error {
-	defer s.cancel()
-	return s.body.Close()
 }

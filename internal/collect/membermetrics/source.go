@@ -132,16 +132,14 @@ func (r *Reader) open(ctx context.Context, s *source) (io.ReadCloser, error) {
 		return nil, rejection(u, resp)
 	}
 
-	body := resp.Body
+	body := &limitedBody{Closer: resp.Body, r: resp.Body, left: maxExposition}
 	if resp.Header.Get("Content-Encoding") == "gzip" { // although we did not request it
-		z, err := gzip.NewReader(body)
-		if err != nil {
+		if body.r, err = gzip.NewReader(resp.Body); err != nil {
 			_ = body.Close()
 			return nil, err
 		}
-		return &limitedBody{r: z, c: body, left: maxExposition}, nil
 	}
-	return &limitedBody{r: body, c: body, left: maxExposition}, nil
+	return body, nil
 }
 
 // request sends a request for the metrics: over the connection for gRPC if that is possible, so that
@@ -169,8 +167,8 @@ func (r *Reader) request(s *source, req *http.Request) (*http.Response, error) {
 
 // limitedBody is a body that returns an error when it exceeds its size limit.
 type limitedBody struct {
+	io.Closer
 	r    io.Reader
-	c    io.Closer
 	left int
 }
 
@@ -182,5 +180,3 @@ func (l *limitedBody) Read(p []byte) (int, error) {
 	l.left -= n
 	return n, err
 }
-
-func (l *limitedBody) Close() error { return l.c.Close() }
