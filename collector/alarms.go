@@ -10,9 +10,9 @@ var alarmFamilies = []*family{alarmActive}
 
 func collectAlarms(s *sink, view *fleet.View) {
 	v := &view.Verdict
-	for i := range v.Members {
-		for alarm, on := range v.Members[i].Alarms {
-			s.add(alarmActive, boolToFloat(on), v.Members[i].Label, alarm)
+	for m := range v.EachMember {
+		for alarm, on := range m.Alarms {
+			s.add(alarmActive, boolToFloat(on), m.Label, alarm)
 		}
 	}
 	for _, a := range v.StrayAlarms {

@@ -26,8 +26,7 @@ var (
 var databaseFamilies = []*family{dbSize, dbInUse, dbQuota, dbGrowth, dbInUseGrowth, dbSecondsToQuota}
 
 func collectDatabase(s *sink, view *fleet.View) {
-	for i := range view.Verdict.Members {
-		m := &view.Verdict.Members[i]
+	for m := range view.Verdict.EachMember {
 		if m.Status == nil {
 			continue
 		}

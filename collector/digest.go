@@ -93,8 +93,8 @@ func collectDigest(s *sink, view *fleet.View) {
 	collectRequestPercentiles(s, view)
 
 	peers := map[string]string{}
-	for i := range view.Verdict.Members {
-		peers[view.Verdict.Members[i].ID.String()] = view.Verdict.Members[i].Label
+	for m := range view.Verdict.EachMember {
+		peers[m.ID.String()] = m.Label
 	}
 
 	for i := range view.Digests {
@@ -136,8 +136,7 @@ func collectDigest(s *sink, view *fleet.View) {
 }
 
 func collectSyncFloors(s *sink, view *fleet.View) {
-	for i := range view.Verdict.Members {
-		m := &view.Verdict.Members[i]
+	for m := range view.Verdict.EachMember {
 		addOptionalNumber(s, fsyncFloor, view.Disks[m.ID].WALFsyncFloor, m.Label)
 		addOptionalNumber(s, commitFloor, view.Disks[m.ID].BackendCommitFloor, m.Label)
 	}

@@ -77,8 +77,8 @@ func collectFindingRanks(s *sink, view *fleet.View) {
 // the explanation closer to the root cause wins.
 func collectCauses(s *sink, view *fleet.View) {
 	weight := 1.0
-	for i := range view.Verdict.Members {
-		weight += 2 * boolToFloat(cluster.IsTrue(view.Verdict.Members[i].Up))
+	for m := range view.Verdict.EachMember {
+		weight += 2 * boolToFloat(cluster.IsTrue(m.Up))
 	}
 
 	explanations := view.Explanations()

@@ -69,8 +69,8 @@ var memberFamilies = []*family{
 
 func collectMembers(s *sink, view *fleet.View) {
 	v := &view.Verdict
-	for i := range v.Members {
-		collectMember(s, &v.Members[i])
+	for m := range v.EachMember {
+		collectMember(s, m)
 	}
 	for _, f := range v.Failed {
 		s.add(memberUnreachable, 1, f.Member, cluster.SafeEndpoint(f.Endpoint), string(f.Failure.Reason))

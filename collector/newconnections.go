@@ -24,8 +24,7 @@ func collectNewConnections(s *sink, view *fleet.View) {
 	v := &view.Verdict
 	addOptionalBool(s, clusterAcceptsConnections, cluster.AcceptsConnections(v, view.NewConnections))
 
-	for i := range v.Members {
-		m := &v.Members[i]
+	for m := range v.EachMember {
 		failed, known := view.NewConnections[m.ID]
 		if known {
 			s.add(memberAcceptsConnections, boolToFloat(failed == nil), m.Label)

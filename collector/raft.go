@@ -25,8 +25,7 @@ var (
 var raftFamilies = []*family{raftIndex, raftApplied, raftTerm, raftLag, revision, compactRevision, revisionHighWaterMark, revisionWentBack, dataDiffers}
 
 func collectRaft(s *sink, view *fleet.View) {
-	for i := range view.Verdict.Members {
-		m := &view.Verdict.Members[i]
+	for m := range view.Verdict.EachMember {
 		addOptionalNumber(s, raftLag, m.Lag, m.Label)
 		if m.Status == nil {
 			continue

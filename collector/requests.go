@@ -36,8 +36,7 @@ func collectRequestDuration(s *sink, member string, h cluster.DigestHistogram) {
 }
 
 func collectRequestPercentiles(s *sink, view *fleet.View) {
-	for i := range view.Verdict.Members {
-		m := &view.Verdict.Members[i]
+	for m := range view.Verdict.EachMember {
 		for _, l := range view.Usage[m.ID].RequestLatencies {
 			addOptionalNumber(s, requestP50, l.Quantile(0.5), m.Label, l.Op, l.Source)
 			addOptionalNumber(s, requestP95, l.Quantile(0.95), m.Label, l.Op, l.Source)

@@ -21,8 +21,7 @@ func collectRevisionChecks(s *sink, view *fleet.View) {
 	}
 
 	addOptionalBool(s, revisionWentBack, mark.WentBack())
-	for i := range view.Verdict.Members {
-		m := &view.Verdict.Members[i]
+	for m := range view.Verdict.EachMember {
 		addOptionalBool(s, dataDiffers, mark.Differs(m.ID), m.Label)
 	}
 }

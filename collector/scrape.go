@@ -49,9 +49,9 @@ func collectRejectedResponses(s *sink, view *fleet.View) {
 		s.add(responsesRejected, float64(r.Count), r.Member, r.Field)
 	}
 
-	for i := range view.Verdict.Members {
+	for m := range view.Verdict.EachMember {
 		for _, field := range cluster.StatusFields {
-			s.add(responsesRejected, 0, view.Verdict.Members[i].Label, field) // The sink keeps an earlier value.
+			s.add(responsesRejected, 0, m.Label, field) // The sink keeps an earlier value.
 		}
 	}
 }

@@ -15,8 +15,7 @@ var (
 )
 
 func collectStalls(s *sink, view *fleet.View) {
-	for i := range view.Verdict.Members {
-		m := &view.Verdict.Members[i]
+	for m := range view.Verdict.EachMember {
 		stalls, tracked := view.Stalls[m.ID]
 		if !tracked {
 			continue

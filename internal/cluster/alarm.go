@@ -35,9 +35,9 @@ func (m *Member) Raised() (kinds []string) {
 // ActiveAlarms yields each active alarm with its member's label. StrayAlarms come last. The label
 // is empty for an alarm that does not name a member.
 func (v *Verdict) ActiveAlarms(yield func(Alarm, string) bool) {
-	for i := range v.Members {
-		for _, kind := range v.Members[i].Raised() {
-			if !yield(Alarm{v.Members[i].ID, kind}, v.Members[i].Label) {
+	for m := range v.EachMember {
+		for _, kind := range m.Raised() {
+			if !yield(Alarm{m.ID, kind}, m.Label) {
 				return
 			}
 		}

@@ -192,8 +192,7 @@ func (v *Verdict) computeLags() {
 		}
 	}
 
-	for i := range v.Members {
-		m := &v.Members[i]
+	for m := range v.EachMember {
 		if m.Status == nil || maxIndex == 0 {
 			continue
 		}
@@ -222,8 +221,8 @@ func (v *Verdict) computeLags() {
 // The price is that two lagging followers beside a slow leader measure each other.
 func (v *Verdict) promptRaftIndex() (index uint64) {
 	var witnesses []*Member
-	for i := range v.Members {
-		if m := &v.Members[i]; respondedPromptly(m) && m.Read.Confirmed() {
+	for m := range v.EachMember {
+		if respondedPromptly(m) && m.Read.Confirmed() {
 			index = max(index, m.Status.RaftIndex.Or(index))
 			witnesses = append(witnesses, m)
 		}
@@ -262,8 +261,8 @@ func (v *Verdict) collectAlarms(answers []Answer) {
 		}
 	}
 
-	for i := range v.Members {
-		v.Members[i].Alarms = map[string]bool{NoSpace: false, Corrupt: false}
+	for m := range v.EachMember {
+		m.Alarms = map[string]bool{NoSpace: false, Corrupt: false}
 	}
 	for a := range activeAlarms {
 		stray := true

@@ -91,10 +91,19 @@ func (v *Verdict) StrayLabel(member ID) string {
 	}
 
 	usedLabels := make(map[string]bool, len(v.Members))
-	for i := range v.Members {
-		usedLabels[v.Members[i].Label] = true
+	for m := range v.EachMember {
+		usedLabels[m.Label] = true
 	}
 	return uniqueLabel(member.String(), member.String(), usedLabels)
+}
+
+// EachMember yields the members in order, without copying them.
+func (v *Verdict) EachMember(yield func(*Member) bool) {
+	for i := range v.Members {
+		if !yield(&v.Members[i]) {
+			return
+		}
+	}
 }
 
 // Member returns the member with that ID, or nil.

@@ -12,8 +12,7 @@ type NewConnections = map[ID]*EndpointFailure
 // ignored, because clients cannot write through them.
 func AcceptsConnections(v *Verdict, connections NewConnections) Opt[bool] {
 	refusingVoters, unavailableVoters := 0, 0
-	for i := range v.Members {
-		m := &v.Members[i]
+	for m := range v.EachMember {
 		if !m.Listed || m.Learner {
 			continue
 		}

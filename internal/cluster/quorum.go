@@ -182,8 +182,8 @@ func (v *Verdict) determineLeader(o Observation, main ID) {
 	}
 
 	claims := 0
-	for i := range v.Members {
-		leads, known := v.Members[i].IsLeader.Get()
+	for m := range v.EachMember {
+		leads, known := m.IsLeader.Get()
 		if leads {
 			claims++
 		}

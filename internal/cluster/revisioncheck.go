@@ -136,8 +136,8 @@ func (v *Verdict) MayHaveDiverged() bool {
 // suspect.
 func (v *Verdict) missingRevisions(selected func(ID) bool) map[ID]int64 {
 	var compared []*Status
-	for i := range v.Members {
-		if st := v.Members[i].Status; st != nil && st.Applied.OK && st.Revision.OK && selected(v.Members[i].ID) {
+	for m := range v.EachMember {
+		if st := m.Status; st != nil && st.Applied.OK && st.Revision.OK && selected(m.ID) {
 			compared = append(compared, st)
 		}
 	}

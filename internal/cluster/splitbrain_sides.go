@@ -16,8 +16,8 @@ func (v *Verdict) SplitBrainSides() []SplitBrainSide {
 
 	var sides []SplitBrainSide
 	var followers []*Member
-	for i := range v.Members {
-		switch m := &v.Members[i]; {
+	for m := range v.EachMember {
+		switch {
 		case !IsTrue(m.Confirmed) || !IsTrue(m.HasLeader):
 		case IsTrue(m.IsLeader):
 			sides = append(sides, SplitBrainSide{Leader: m.Label, Members: []*Member{m}})

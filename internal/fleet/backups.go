@@ -106,8 +106,8 @@ func backupOwner(v cluster.Verdict, before backup.Owner) backup.Owner {
 		return before
 	}
 	o := backup.Owner{Name: before.Name, ID: v.MainCluster.String(), Seen: v.Start}
-	for i := range v.Members {
-		if m := &v.Members[i]; m.Status != nil && m.ClusterID == v.MainCluster {
+	for m := range v.EachMember {
+		if m.Status != nil && m.ClusterID == v.MainCluster {
 			o.Revision = max(o.Revision, m.Status.Revision.Or(o.Revision))
 		}
 	}

@@ -66,8 +66,7 @@ func (m *monitor) unreadableMetrics(v *cluster.Verdict, cfg config.Cluster, sche
 	}
 
 	var withoutURL []cluster.BlindSpot
-	for i := range v.Members {
-		member := &v.Members[i]
+	for member := range v.EachMember {
 		// With ConfiguredOnly, members without a configured endpoint are left to other exporters.
 		monitoredElsewhere := sched.Probe.ConfiguredOnly && !member.Configured
 		if !hasURL[member.ID] && cluster.IsTrue(member.Up) && !monitoredElsewhere {

@@ -237,8 +237,7 @@ func (c *causeTracker) lastCauseLingers(next cause.Verdict, election bool) bool 
 // returns nil if there is no such member.
 func explainLastStall(v *View) *cause.Verdict {
 	for _, f := range v.Health.Findings {
-		for i := range v.Verdict.Members {
-			m := &v.Verdict.Members[i]
+		for m := range v.Verdict.EachMember {
 			if m.Label == f.Member && (f.ID == check.MemberStalled || f.ID == check.MemberStallsRepeatedly) {
 				return new(cause.ExplainStall(m.Label, v.Stalls[m.ID].Last, f.Text))
 			}
@@ -254,8 +253,7 @@ func (c *causeTracker) evidence(v *View, election bool) cause.Evidence {
 		Read: check.Limit(v.Thresholds, config.ThresholdMaxLatency), FsyncP99: check.Limit(v.Thresholds, config.ThresholdWALFsyncWarning),
 	}}
 
-	for i := range v.Verdict.Members {
-		m := &v.Verdict.Members[i]
+	for m := range v.Verdict.EachMember {
 		var member cause.Member
 		if a := c.byMember[m.ID]; a != nil {
 			member = a.measured

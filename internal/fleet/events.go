@@ -155,8 +155,7 @@ func (t transition) timeOfGoodNews(e *store.Event) time.Time {
 	}
 
 	at := v.Start.Add(v.Took)
-	for i := range v.Members {
-		m := &v.Members[i]
+	for m := range v.EachMember {
 		responded := at
 		switch {
 		case e.Member != "" && e.Member != m.Label:
@@ -381,9 +380,9 @@ func (t transition) label(id cluster.ID) string {
 
 // versionOf returns the version of the first member that has a Status.
 func versionOf(v cluster.Verdict) string {
-	for i := range v.Members {
-		if st := v.Members[i].Status; st != nil {
-			return st.Version
+	for m := range v.EachMember {
+		if m.Status != nil {
+			return m.Status.Version
 		}
 	}
 	return ""

@@ -63,8 +63,7 @@ func (v *View) Explanations() []check.Explanation {
 // metrics fetch failed.
 func (v *View) currentDigests() map[cluster.ID]cluster.Digest {
 	digests := make(map[cluster.ID]cluster.Digest, len(v.Digests))
-	for i := range v.Verdict.Members {
-		m := &v.Verdict.Members[i]
+	for m := range v.Verdict.EachMember {
 		for j := range v.Digests {
 			if d := &v.Digests[j]; d.Member == m.Label && d.Failure == "" && !d.At.IsZero() && !cluster.IsFalse(m.Up) {
 				digests[m.ID] = d.Digest
@@ -94,8 +93,8 @@ func linearizableReadLatencies(v *View) map[cluster.ID]cluster.Latency {
 		if l.Op != observe.OpReadLinearizable {
 			continue
 		}
-		for i := range v.Verdict.Members {
-			if m := &v.Verdict.Members[i]; m.Label == l.Member {
+		for m := range v.Verdict.EachMember {
+			if m.Label == l.Member {
 				reads[m.ID] = l.Latency
 			}
 		}

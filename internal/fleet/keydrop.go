@@ -15,8 +15,7 @@ func (m *monitor) checkKeyCount() {
 	latest, _ := m.store.Latest()
 	digests := m.metrics.Digests()
 	var readings []cluster.KeyReading
-	for i := range latest.Members {
-		member := &latest.Members[i]
+	for member := range latest.EachMember {
 		if r, ok := cluster.KeyReadingOf(member, digests[member.ID]); ok && member.Listed {
 			readings = append(readings, r)
 		}

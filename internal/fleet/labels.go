@@ -36,8 +36,8 @@ func (l *memberLabels) all() map[cluster.ID]string {
 // were removed or renamed.
 func (l *memberLabels) update(v cluster.Verdict) (staleLabels []string) {
 	roundLabels := make(map[cluster.ID]string, len(v.Members))
-	for i := range v.Members {
-		roundLabels[v.Members[i].ID] = v.Members[i].Label
+	for m := range v.EachMember {
+		roundLabels[m.ID] = m.Label
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()

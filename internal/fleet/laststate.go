@@ -39,8 +39,7 @@ func (s lastState) next(v cluster.Verdict) lastState {
 	}
 
 	members := make(map[cluster.ID]memberState, len(v.Members))
-	for i := range v.Members {
-		m := &v.Members[i]
+	for m := range v.EachMember {
 		before := s.members[m.ID]
 		current := memberState{
 			label: m.Label, started: before.started || m.Started, version: before.version,
@@ -103,8 +102,7 @@ func (t transition) splitEvents() []event {
 
 func (t transition) memberEvents() []event {
 	var events []event
-	for i := range t.after.Members {
-		m := &t.after.Members[i]
+	for m := range t.after.EachMember {
 		before, seen := t.lastState.members[m.ID]
 		add := func(kind store.EventType, message string, attrs ...slog.Attr) {
 			events = append(events, newEvent(kind, m.Label, message, attrs...))

@@ -83,8 +83,7 @@ func subtractPauses(pauses *background.Pauses, latency time.Duration, ended time
 // samples only for members that have no latency probes. Such samples are biased: rounds wait for
 // each other, so a fast member produces many samples and a hanging member only a few.
 func (m *monitor) recordReads(v *cluster.Verdict) {
-	for i := range v.Members {
-		member := &v.Members[i]
+	for member := range v.EachMember {
 		label, known := m.labels.get(member.ID)
 		if !known {
 			continue

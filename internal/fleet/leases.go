@@ -129,8 +129,8 @@ func (m *monitor) countLeases(ctx context.Context) {
 // memberForListing returns a member that is up to date, or 0 if there is none. It prefers a follower, whose leases
 // have no expiry to sort by.
 func memberForListing(v *cluster.Verdict) (id cluster.ID) {
-	for i := range v.Members {
-		if m := &v.Members[i]; cluster.IsTrue(m.Confirmed) && (id == 0 || id == v.Leader.Leader) {
+	for m := range v.EachMember {
+		if cluster.IsTrue(m.Confirmed) && (id == 0 || id == v.Leader.Leader) {
 			id = m.ID
 		}
 	}

@@ -280,11 +280,11 @@ func (m *monitor) view(v cluster.Verdict) View {
 	}
 
 	// Drop the figures of members that are down, because they are stale.
-	for i := range v.Members {
-		if id := v.Members[i].ID; cluster.IsFalse(v.Members[i].Up) {
-			delete(view.Disks, id)
-			delete(view.FewSyncs, id)
-			delete(view.Usage, id)
+	for member := range v.EachMember {
+		if cluster.IsFalse(member.Up) {
+			delete(view.Disks, member.ID)
+			delete(view.FewSyncs, member.ID)
+			delete(view.Usage, member.ID)
 		}
 	}
 

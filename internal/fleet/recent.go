@@ -171,8 +171,8 @@ func (v *View) recentEnough(requestedAt time.Time) bool {
 // member that was up is still up.
 func (v *View) confirms(old *View) bool {
 	up := map[cluster.ID]bool{}
-	for i := range v.Verdict.Members {
-		up[v.Verdict.Members[i].ID] = cluster.IsTrue(v.Verdict.Members[i].Up)
+	for m := range v.Verdict.EachMember {
+		up[m.ID] = cluster.IsTrue(m.Up)
 	}
 	return cluster.IsTrue(v.Verdict.HasQuorum) && !slices.ContainsFunc(old.Verdict.Members, func(m cluster.Member) bool {
 		return cluster.IsTrue(m.Up) && !up[m.ID]

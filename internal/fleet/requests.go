@@ -20,8 +20,7 @@ type slowReading struct {
 func (r *metricWindows) recordQuorum(v *cluster.Verdict) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for i := range v.Members {
-		m := &v.Members[i]
+	for m := range v.EachMember {
 		w, measured := r.byMember[m.ID]
 		if !measured {
 			continue

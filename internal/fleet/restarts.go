@@ -82,19 +82,19 @@ func (c *causeTracker) recordOutages(v *cluster.Verdict) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	for i := range v.Members {
-		up, known := v.Members[i].Up.Get()
+	for m := range v.EachMember {
+		up, known := m.Up.Get()
 		if !known {
 			continue
 		}
 
-		h := &c.activityOf(v.Members[i].ID).restarts
+		h := &c.activityOf(m.ID).restarts
 		if !up && !h.isDown {
 			h.outages = withLatest(h.outages, v.Start)
 		}
 		h.isDown, h.cutOff = !up, h.cutOff || !v.Up
 		if up && v.Leader.Leader != 0 {
-			h.recordTerm(v.Members[i].ID, v)
+			h.recordTerm(m.ID, v)
 		}
 	}
 }

@@ -113,8 +113,8 @@ func (s *stallTracker) record(v *cluster.Verdict) {
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for i := range v.Members {
-		if m := &v.Members[i]; m.Status != nil {
+	for m := range v.EachMember {
+		if m.Status != nil {
 			s.stallHistory(m.ID).recordSize(m.Status.DBSize, v.Start)
 		}
 	}

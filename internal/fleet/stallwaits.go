@@ -126,8 +126,8 @@ func (w *waitTracker) record(v *cluster.Verdict) {
 	if voters, known := v.Voters.Get(); known {
 		w.singleVoter = voters == 1
 	}
-	for i := range v.Members {
-		if m := &v.Members[i]; cluster.IsFalse(m.HasLeader) {
+	for m := range v.EachMember {
+		if cluster.IsFalse(m.HasLeader) {
 			delete(w.probes, probeKey{m.ID, false})
 		}
 	}

@@ -37,8 +37,8 @@ func (o *Observer) Recheck(v *cluster.Verdict, maxAge time.Duration) (reconfigur
 			state.connected = since
 		}
 	}
-	for i := range v.Members {
-		if m := &v.Members[i]; m.Troubled() {
+	for m := range v.EachMember {
+		if m.Troubled() {
 			state.unhealthy = append(state.unhealthy, memberStateOf(m))
 		}
 	}
