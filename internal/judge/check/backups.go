@@ -62,7 +62,7 @@ func findMissingBackups(s *detectorRun) {
 	switch age := s.Now.Sub(b.Newest); {
 	case !configured:
 	case b.Failure != "":
-		s.add(BackupsUnreadable, cluster.Warning, "", "The backups cannot be read. The error is: %s", b.Failure).mayBeHarmless = b.Denied
+		s.add(BackupsUnreadable, cluster.Warning, "", "The backups cannot be read. The error is: %s", b.Failure)
 	case b.Newest.IsZero():
 		s.add(SnapshotNeverTaken, cluster.Warning, "", "No backup was found.")
 	case s.exceeds(age.Seconds(), config.ThresholdSnapshotMaxAge):

@@ -67,12 +67,20 @@ func Diagnose(health Health, s Situation, asked Inquiry) Diagnosis {
 
 // withRemembered adds the exporter's findings that a short look may lack, so that both agree on the health.
 func (e *Evidence) withRemembered(own, fromExporter []Finding) []Finding {
+	backups, lookedAtBackups := e.Backups.Get()
 	all := slices.Clone(own)
+
+	// Whoever runs diagnose need not have access to the backups. Only the exporter's failure to read them is a fault.
+	for i, f := range all {
+		if f.ID == BackupsUnreadable && backups.Denied && !has(fromExporter, BackupsUnreadable) {
+			all[i].mayBeHarmless = true
+		}
+	}
+
 	for _, f := range fromExporter {
 		isKnown := slices.ContainsFunc(own, func(other Finding) bool { return other.ID == f.ID && other.Member == f.Member })
 		// Our own look at the backups or the leases is newer than the exporter's.
-		backups, haveBackups := e.Backups.Get()
-		isRechecked := f.ID.Check().Subject == Backup && haveBackups && !backups.Denied || f.ID == LeaseExplosion && e.Leases.OK
+		isRechecked := (f.ID.Check().Subject == Backup && lookedAtBackups && !backups.Denied) || (f.ID == LeaseExplosion && e.Leases.OK)
 		if f.ID.Has(Remembered) && f.decidesHealth() && !isKnown && !isRechecked {
 			f.Figures = []string{"The exporter on this host reports this."}
 			all = append(all, f)

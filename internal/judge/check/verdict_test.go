@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/cause"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	. "github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
@@ -285,6 +286,22 @@ func TestDiagnoseAgreesWithExporterOnWhatItCannotSee(t *testing.T) {
 			t.Errorf("%s: the exporter says %s, and diagnose %s with %v", e.ID, exporter.State, d.Health.State, d.Findings)
 		case e.ID.Has(check.Outage) && d.Health.State != cluster.Healthy:
 			t.Errorf("%s: an outage that has ended makes the cluster %s", e.ID, d.Health.State)
+		}
+	}
+}
+
+// The user who runs diagnose need not be able to read the backups, but the exporter does.
+func TestDeniedBackupsDegradeOnlyForTheExporter(t *testing.T) {
+	denied := BackedUp(fleet.Backups{Failure: "permission denied", Denied: true}).CheckedView()
+	if denied.Health.State != cluster.Degraded {
+		t.Errorf("an exporter that may not read the backups says %s", denied.Health.State)
+	}
+
+	for _, exporter := range []fleet.Backups{BackupWithAge(time.Minute), BackupWithAge(1000 * time.Hour), {Failure: "input/output error"}} {
+		want := BackedUp(exporter).CheckedView().Health
+		d := check.Diagnose(denied.Health, check.Situation{Evidence: *denied.Evidence(Now)}, check.Inquiry{FromExporter: want.Findings})
+		if d.Health.State != want.State {
+			t.Errorf("the exporter says %s, and diagnose %s with %s", want.State, d.Health.State, outline(d.Findings))
 		}
 	}
 }
