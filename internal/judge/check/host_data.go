@@ -35,7 +35,8 @@ func (in *inspection) checkData() {
 			mend = singleStep("Take a backup first: any change to the manifest replaces the container and discards its data. " +
 				"Then mount a volume at that path.")
 		}
-		in.addFlaw(PathNotMounted, mayPreventStart, mend, "%s, its %v, is outside the pod's volumes, so each container starts without data", d.Name, setting)
+		in.addFlaw(PathNotMounted, mayPreventStart, mend,
+			"%s, its %v, is outside the pod's volumes, so each container starts without data", d.Name, setting).losesData = true
 	case !d.Missing && d.Unchecked == "" && !d.Mode.IsDir():
 		in.addFlaw(DataDirUnusable, preventsStart, in.editSettingSteps(setting, "Specify the directory that contains member/"),
 			"%s, its %v, is not a directory", d.OnHost, setting)

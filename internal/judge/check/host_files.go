@@ -69,7 +69,7 @@ func (in *inspection) checkWALDir() {
 	switch dir, setting := in.Files["wal-dir"], in.Settings.Get("wal-dir"); {
 	case dir.Name == "", dir.Unchecked != "":
 	case dir.OnHost == "":
-		in.addFlaw(PathNotMounted, mayPreventStart, nil, "%s, its %v, is outside the pod's volumes", dir.Name, setting)
+		in.addFlaw(PathNotMounted, mayPreventStart, nil, "%s, its %v, is outside the pod's volumes", dir.Name, setting).losesData = true
 	case dir.Missing && dir.Refused != nil && !in.Prepared:
 		in.addFlaw(FileAccessDenied, preventsStart, in.editSettingSteps(setting, "Mount its disk, or specify a directory whose parent belongs to etcd's user,"),
 			"%s, its %v, is missing, and the member is not permitted to create it: %s", dir.OnHost, setting, describeRefusal(dir.Refused))

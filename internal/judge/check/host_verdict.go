@@ -42,13 +42,17 @@ type flaw struct {
 	effect   effect
 	clause   string
 	fixSteps []display.Step // nil to use the check's default steps
+
+	losesData bool // the next start will not find the data that the member has now
 }
 
-func (in *inspection) addFlaw(id ID, does effect, mend []display.Step, format string, args ...any) {
+// addFlaw records a flaw and returns a pointer for setting further fields. The pointer is valid until the next call.
+func (in *inspection) addFlaw(id ID, does effect, mend []display.Step, format string, args ...any) *flaw {
 	if in.Outdated && does == preventsStart && id.Check().Subject == Settings {
 		does, format = mayPreventStart, "at its last start, "+format
 	}
 	in.flaws = append(in.flaws, flaw{id: id, effect: does, clause: fmt.Sprintf(format, args...), fixSteps: mend})
+	return &in.flaws[len(in.flaws)-1]
 }
 
 // inspect checks a member for flaws, in the order in which etcd would encounter them.
@@ -270,6 +274,8 @@ func (in *inspection) findings(e *Evidence, size int) (certain, rest []Finding) 
 		switch does := flaw.effect; {
 		case flaw.id == DataOnWrongDisk: // This is often intentional in test setups.
 			f.Severity = cluster.Info
+		case flaw.losesData && !stopped:
+			f.Claim = MayUseWrongData
 		case stopped && does == noOutage, does == mayPreventStart && !stopped:
 		case stopped && does == mayPreventStart:
 			f.Severity, f.Claim = cluster.Critical, MayNotStart
