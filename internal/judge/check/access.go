@@ -114,7 +114,7 @@ func investigateSlowLogin(s *Situation, _ Finding) []display.Step {
 		"A client certificate needs none of these. On the members' hosts, check which is missing:", diskStatsCommand)}
 }
 
-func grantRoot(text string) func(*Situation, Finding) []display.Step {
+func grantRoot(text string) stepsFunc {
 	return func(s *Situation, _ Finding) []display.Step {
 		steps := singleStep(text, "ETCDCTL_USER=root etcdctl user grant-role "+s.quotedUser()+" root")
 		if s.logsInByCertificate() {

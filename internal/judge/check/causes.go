@@ -44,7 +44,7 @@ var (
 var causes = subject{name: Causes, checks: []Check{
 	{
 		ID: SlowDisk, Meaning: "A member's disk is slow or stalled.", Needs: inMetricsOrLog, Traits: Cause,
-		Runbook: "EtcdWALFsyncSlow", Explains: slices.Concat(stallEffects, []ID{QuorumLost}), Steps: inspectDisk,
+		Runbook: "EtcdWALFsyncSlow", Explains: slices.Concat(stallEffects, []ID{QuorumLost}), Steps: inspectLoad,
 		NoAlert: coveredByOtherAlerts,
 	},
 	{
@@ -70,19 +70,15 @@ var causes = subject{name: Causes, checks: []Check{
 	{
 		ID: WriteFlood, Meaning: "Client writes are too frequent or too large for the cluster.", Needs: inMetricsOrLog, Traits: Cause | AboutLoad,
 		Runbook: "EtcdProposalsPending", Explains: overloadEffects,
-		Steps: func(s *Situation, _ Finding) []display.Step {
-			return singleStep("While the load lasts, find out which keys are being written and by which program:", s.ctl("census --live=30s"))
-		},
+		Steps:   ctlStep("While the load lasts, find out which keys are being written and by which program:", "census --live=30s"),
 		NoAlert: coveredByOtherAlerts,
 	},
 	{
 		ID: Maintenance, Meaning: "A defragmentation, compaction, hash or backup is delaying a member.", Needs: inMetricsOrLog, Traits: Cause,
 		Runbook: "EtcdDefragRunning", Explains: slices.Concat(stallEffects, []ID{DefragRunning}),
-		Steps: func(s *Situation, _ Finding) []display.Step {
-			return singleStep("Find the job that requests this maintenance and move it to a quiet hour. "+
-				"Compact more often, so that each run is short. Defragment less often, and one member at a time, as in this plan:",
-				s.ctl("defrag --dry-run"))
-		},
+		Steps: ctlStep("Find the job that requests this maintenance and move it to a quiet hour. "+
+			"Compact more often, so that each run is short. Defragment less often, and one member at a time, as in this plan:",
+			"defrag --dry-run"),
 		NoAlert: coveredByOtherAlerts,
 	},
 	{

@@ -112,7 +112,7 @@ func (s *Situation) peerCertHasSameFault(f Finding) bool {
 
 // fixOurSettingsFirst returns the steps for a certificate that fails verification. If etcd-monitor is the side that
 // rejects it, other clients may well accept it, so changing our settings comes before changing etcd.
-func fixOurSettingsFirst(ours, ofEtcd string, commands ...string) func(*Situation, Finding) []display.Step {
+func fixOurSettingsFirst(ours, ofEtcd string, commands ...string) stepsFunc {
 	second := "Only if other clients are failing too: " + strings.ToLower(ofEtcd[:1]) + ofEtcd[1:]
 	return func(s *Situation, f Finding) []display.Step {
 		switch {

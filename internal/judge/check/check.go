@@ -53,7 +53,7 @@ type Check struct {
 	// Steps returns the first remediation steps. It is nil only if the advice is simply to follow the
 	// runbook. The steps name etcd's settings as flags, and the catalogue rewrites them into the form that
 	// the host uses. The result may be empty, as when the finding's cause has the steps that help.
-	Steps func(*Situation, Finding) []display.Step
+	Steps stepsFunc
 
 	Subject Subject // set by the catalogue
 }
@@ -203,9 +203,17 @@ func RunbookURL(runbook string) string {
 	return docs.URL + page
 }
 
-// fixedStep returns a Steps function that gives the same step in every situation.
-func fixedStep(text string, commands ...string) func(*Situation, Finding) []display.Step {
+// stepsFunc returns the first steps for a finding.
+type stepsFunc = func(*Situation, Finding) []display.Step
+
+// fixedStep gives the same step in every situation.
+func fixedStep(text string, commands ...string) stepsFunc {
 	return func(*Situation, Finding) []display.Step { return singleStep(text, commands...) }
+}
+
+// ctlStep gives a step that runs ctl with the given words against the cluster.
+func ctlStep(text, words string) stepsFunc {
+	return func(s *Situation, _ Finding) []display.Step { return singleStep(text, s.ctl(words)) }
 }
 
 // singleStep returns a slice that contains a single step.

@@ -9,7 +9,7 @@ import (
 
 // withHostSettingStyle wraps a check's steps, which name etcd's settings as flags, and rewrites the settings into the
 // form that this host uses. The other members were most likely installed in the same way.
-func withHostSettingStyle(general func(*Situation, Finding) []display.Step) func(*Situation, Finding) []display.Step {
+func withHostSettingStyle(general stepsFunc) stepsFunc {
 	return func(s *Situation, f Finding) []display.Step {
 		if exact := s.correctURLs(f); exact != nil {
 			return exact

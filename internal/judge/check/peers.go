@@ -216,7 +216,7 @@ func openPeerPort(s *Situation, f Finding) []display.Step {
 
 // updatePeerURL returns the steps that change a member's peer URL. Their text begins with the given
 // condition, because the current URL may work and a wrong URL would cut the member off.
-func updatePeerURL(when string) func(*Situation, Finding) []display.Step {
+func updatePeerURL(when string) stepsFunc {
 	return func(s *Situation, f Finding) []display.Step {
 		if len(f.unreachablePeers) > 0 {
 			return singleStep("Choose a peer URL that other machines can reach, and make this member listen on it. "+

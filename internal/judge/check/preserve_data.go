@@ -18,7 +18,7 @@ const checkPathsText = "Check that --data-dir and --wal-dir have not changed and
 
 // preferKeepingData wraps steps that discard a member's data, so that repairs which keep the data come first. If such
 // a repair is known to exist, the destructive steps are omitted, because people tend to paste every command.
-func preferKeepingData(giveUp func(*Situation, Finding) []display.Step) func(*Situation, Finding) []display.Step {
+func preferKeepingData(giveUp stepsFunc) stepsFunc {
 	return func(s *Situation, f Finding) []display.Step {
 		m := s.onThisHost(f.Member)
 		if steps := s.dataPreservingSteps(m, f); steps != nil {

@@ -68,9 +68,7 @@ var spaceChecks = subject{name: Space, detectors: []func(*detectorRun){findAlarm
 		Limits: "Reported if the database would reach its quota within " + display.Duration(forecastHorizon) +
 			", or the space in use within " + display.Duration(dataForecastHorizon) + ".",
 		Traits: AboutLoad, Runbook: "EtcdDatabaseFillingUp",
-		Steps: func(s *Situation, _ Finding) []display.Step {
-			return singleStep("If you did not expect this, find out which keys are being written:", s.ctl("census --live=30s"))
-		},
+		Steps: ctlStep("If you did not expect this, find out which keys are being written:", "census --live=30s"),
 	},
 	{
 		ID: CompactionStopped, Meaning: "Kubernetes is writing to the cluster but no longer compacting it.", Needs: []Source{MemberMetrics},

@@ -48,21 +48,21 @@ var speed = subject{name: Speed, detectors: []func(*detectorRun){eachMember(find
 	{
 		ID: WALFsyncSlow, Meaning: "The 99th percentile of a member's WAL fsyncs is above the limit.", Needs: []Source{MemberMetrics},
 		Traits: Slowness, Thresholds: []string{config.ThresholdWALFsyncWarning, config.ThresholdWALFsyncCritical},
-		Limits: syncPercentileNote, Alert: "EtcdWALFsyncSlow", Explains: []ID{ReadsSlow, WritesSlow, CauseUnknown}, Steps: inspectSlowSyncs,
+		Limits: syncPercentileNote, Alert: "EtcdWALFsyncSlow", Explains: []ID{ReadsSlow, WritesSlow, CauseUnknown}, Steps: inspectLoad,
 	},
 	{
 		ID: BackendCommitSlow, Meaning: "The 99th percentile of a member's backend commits is above the limit.", Needs: []Source{MemberMetrics},
 		Traits: Slowness, Thresholds: []string{config.ThresholdBackendCommit},
-		Limits: syncPercentileNote, Alert: "EtcdBackendCommitSlow", Explains: []ID{ReadsSlow, WritesSlow, CauseUnknown}, Steps: inspectSlowSyncs,
+		Limits: syncPercentileNote, Alert: "EtcdBackendCommitSlow", Explains: []ID{ReadsSlow, WritesSlow, CauseUnknown}, Steps: inspectLoad,
 	},
 	{
 		ID: MemberStallsRepeatedly, Meaning: "A member keeps stalling for seconds at a time.", Needs: []Source{ClientAPI, MemberMetrics},
 		Traits: Slowness | Remembered, Limits: fmt.Sprintf("Reported after %d stalls in %s.", minRepeatedStalls, display.Duration(cluster.StallWindow)),
-		Alert: "EtcdMemberStalling", Kinds: []string{"member_stalling"}, Steps: inspectDiskAndCPU,
+		Alert: "EtcdMemberStalling", Kinds: []string{"member_stalling"}, Steps: inspectLoad,
 	},
 	{
 		ID: MemberStalled, Meaning: "A member recently stalled long enough for clients to notice.", Needs: []Source{ClientAPI, MemberMetrics},
-		Traits: Slowness | Remembered, Alert: "EtcdMemberStalling", Steps: inspectDiskAndCPU,
+		Traits: Slowness | Remembered, Alert: "EtcdMemberStalling", Steps: inspectLoad,
 		Limits: "A disk stall must last 2 seconds, and any other stall 4 seconds. " +
 			"The finding is reported for " + display.Duration(degradedAfterStall) + ".",
 		AlertDiffers: "A single stall raises no alert because it is over before anybody could act.",
@@ -72,13 +72,11 @@ var speed = subject{name: Speed, detectors: []func(*detectorRun){eachMember(find
 		Traits: Slowness, Thresholds: []string{config.ThresholdMaxLatency}, Alert: "EtcdProbeLatencyHigh", Kinds: []string{"latency_high"},
 		AlertDiffers: "The alert compares the 99th percentile with the threshold. " +
 			"This check has too few reads for that, so it waits until the median is twice the threshold.",
-		Steps: func(_ *Situation, f Finding) []display.Step {
-			return singleStep(onHostPhrase(f.Member)+", check the disk and the CPU, and then the network to that host:", diskStatsCommand, cpuStatsCommand)
-		},
+		Steps: inspectLoad,
 	},
 	{
 		ID: DiskWasSlow, Meaning: "There are too few writes to assess a disk now, but it has been slow since the member started.",
-		Needs: []Source{MemberMetrics}, Thresholds: []string{config.ThresholdWALFsyncWarning}, Runbook: "EtcdWALFsyncSlow", Steps: inspectDisk,
+		Needs: []Source{MemberMetrics}, Thresholds: []string{config.ThresholdWALFsyncWarning}, Runbook: "EtcdWALFsyncSlow", Steps: inspectLoad,
 	},
 	ruleOnlyCheck("latency_slo_burn", "EtcdLatencySLOBurn", "Many of our probes are slow or failing."),
 	ruleOnlyCheck("slow_applies", "EtcdSlowApplies", "A member is slow to apply requests."),
@@ -223,29 +221,34 @@ func typicalReadLatency(l cluster.Latency, limit float64) (typical float64, slow
 	return l.Min, limit > 0 && enough && l.Min > slowReadFactor*limit
 }
 
-func inspectDisk(_ *Situation, f Finding) []display.Step {
-	return singleStep(onHostPhrase(f.Member)+", check whether other programs are keeping the disk busy or the disk itself is slow:", diskStatsCommand)
-}
+// inspectLoad suggests measuring the disk and, unless that is known to be the cause, the CPU: a member that waits
+// for CPU time also measures slow syncs. It returns the same step for all slow members, so that a plan lists it once.
+func inspectLoad(s *Situation, f Finding) []display.Step {
+	slow := lists.Filter(s.findings, func(other Finding) bool {
+		return other.Remark == f.Remark && (other.ID == SlowDisk || other.ID.Check().Subject == Speed)
+	})
+	where := onHostsPhrase(append(lists.Map(slow, Finding.Holder), f.Member))
 
-const cpuIfDiskIsFastText = "If the disk is fast, check whether the member is waiting for CPU time:"
-
-// inspectSlowSyncs suggests checking the disk and, while the cause is unknown, the CPU. A member that is waiting
-// for CPU time also measures slow syncs.
-func inspectSlowSyncs(s *Situation, f Finding) []display.Step {
-	if f.ExplainedBy != "" {
-		return inspectDisk(s, f)
+	mayBeCPU := func(f Finding) bool { return f.ID != SlowDisk && f.ID != DiskWasSlow && f.ExplainedBy != SlowDisk }
+	if !slices.ContainsFunc(slow, mayBeCPU) {
+		return singleStep(where+", check whether other programs are keeping the disk busy or the disk itself is slow:", diskStatsCommand)
 	}
-	return append(inspectDisk(s, f), display.Do(cpuIfDiskIsFastText, cpuStatsCommand))
+	return singleStep(where+", check whether the disk is slow or kept busy by other programs, "+
+		"and whether etcd is waiting for CPU time. If neither is the case, check the network:", diskStatsCommand, cpuStatsCommand)
 }
 
-func inspectDiskAndCPU(_ *Situation, f Finding) []display.Step {
-	return singleStep(onHostPhrase(f.Member)+", find out what caused the stall:", diskStatsCommand, cpuStatsCommand)
+// onHostsPhrase is like onHostPhrase for one or more members, among which "" stands for all.
+func onHostsPhrase(members []string) string {
+	members = slices.Compact(slices.Sorted(slices.Values(members)))
+	if len(members) == 1 || members[0] == "" {
+		return onHostPhrase(members[0])
+	}
+	return "On the hosts of " + display.List(members)
 }
 
 // CallsForCause returns the worst finding that warrants a search for the cause of slowness, and whether there is one.
 func (h Health) CallsForCause() (Finding, bool) {
-	reasons := h.Reasons()
-	return lists.Find(reasons, func(f Finding) bool {
+	return lists.Find(h.Reasons(), func(f Finding) bool {
 		return slices.Contains([]ID{QuorumLost, PartitionSuspected, MemberUnconfirmed, WALFsyncSlow, BackendCommitSlow, ReadsSlow}, f.ID)
 	})
 }

@@ -65,7 +65,7 @@ func fatalChecks(traits Trait, runbook string, checks []Check) []Check {
 }
 
 // unlessRunningAgain wraps steps so that users are not told to repair a member that is running again.
-func unlessRunningAgain(steps func(*Situation, Finding) []display.Step) func(*Situation, Finding) []display.Step {
+func unlessRunningAgain(steps stepsFunc) stepsFunc {
 	return func(s *Situation, f Finding) []display.Step {
 		if f.Remark && f.Source == Log {
 			return singleStep("No action is needed if the cause has been fixed. Otherwise, the problem may recur: see the runbook.")

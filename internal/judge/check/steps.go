@@ -131,7 +131,7 @@ func Plan(findings []Finding) []display.Step {
 
 	var runbooks []string
 	caveat := ""
-	for _, f := range withOneLoadStep(findings) {
+	for _, f := range findings {
 		steps, caveat = withSteps(steps, f.Steps), cmp.Or(caveat, f.caveat)
 
 		name := RunbookName(cmp.Or(f.advisedAs, f.ID).Check().Runbook)

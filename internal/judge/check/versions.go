@@ -37,9 +37,7 @@ var versions = subject{name: Versions, detectors: []func(*detectorRun){findVersi
 	},
 	{
 		ID: DowngradeOpen, Meaning: "A downgrade is enabled.", Needs: []Source{ClientAPI}, Alert: "EtcdDowngradeOpen",
-		Steps: func(s *Situation, _ Finding) []display.Step {
-			return singleStep("Finish the downgrade, or cancel it:", s.ctl("downgrade cancel"))
-		},
+		Steps:        ctlStep("Finish the downgrade, or cancel it:", "downgrade cancel"),
 		AlertDiffers: "The alert waits a day to allow time to finish.",
 	},
 	{
