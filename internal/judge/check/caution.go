@@ -52,13 +52,10 @@ const crashLoopTerm = 6
 // etcd-monitor can see.
 func (e *Evidence) recentRestarts() string {
 	v := &e.Verdict
-	var restarted []string
-	for _, m := range v.Members {
+	restarted := e.labels(func(m *cluster.Member) bool {
 		start, known := e.Digests[m.ID].Value(cluster.DigestStartTime).Get()
-		if known && !m.Learner && e.Now.Sub(time.Unix(int64(start), 0)).Abs() < maxLogAge {
-			restarted = append(restarted, m.Label)
-		}
-	}
+		return known && !m.Learner && e.Now.Sub(time.Unix(int64(start), 0)).Abs() < maxLogAge
+	})
 
 	if len(restarted) <= v.FailureTolerance.Or(0) || v.Term.Or(0) < crashLoopTerm {
 		return ""

@@ -166,11 +166,7 @@ func findExpiry(s *detectorRun) {
 			continue
 		}
 		f.Detail = c.Subject + " of " + cmp.Or(c.File, where) // as in the alert's labels
-		f.certMember, f.isServerCert = s.presenterOf(c), c.Kind == "server"
-		f.alertTexts = expiryAlertTexts(f.ID, c)
-		f.peersUnaffected = s.peersUnaffected(c)
-		f.isPeerCert = strings.HasPrefix(c.Kind, "peer")
-		f.isAutoTLS = isAutoTLS(c)
+		f.aboutCertificate, f.alertTexts = s.useOf(c), expiryAlertTexts(f.ID, c)
 	}
 }
 
@@ -192,14 +188,19 @@ func expiryAlertTexts(id ID, c cluster.Certificate) []string {
 	return []string{which + " " + name + state, which + state}
 }
 
-// peersUnaffected reports whether a fault in the certificate is known not to affect peer connections. A member
-// may use its server certificate for peers too, unless we have seen its peer certificate, which is then
-// checked separately.
-func (e *Evidence) peersUnaffected(c cluster.Certificate) bool {
-	forItsPeers := func(other cluster.Certificate) bool {
-		return other.Kind == "peer" && e.presenterOf(other) == e.presenterOf(c)
+// useOf returns where a certificate is used.
+func (e *Evidence) useOf(c cluster.Certificate) aboutCertificate {
+	use := aboutCertificate{
+		certMember: e.presenterOf(c), isServerCert: c.Kind == "server", isPeerCert: strings.HasPrefix(c.Kind, "peer"), isAutoTLS: isAutoTLS(c),
 	}
-	return c.Kind == "client" || isAutoTLS(c) || (c.Kind == "server" && slices.ContainsFunc(e.Certificates, forItsPeers))
+
+	// A member may use its server certificate for peers too, unless we have seen its peer certificate, which is then
+	// checked separately.
+	forItsPeers := func(other cluster.Certificate) bool {
+		return other.Kind == "peer" && e.presenterOf(other) == use.certMember
+	}
+	use.peersUnaffected = c.Kind == "client" || use.isAutoTLS || (use.isServerCert && slices.ContainsFunc(e.Certificates, forItsPeers))
+	return use
 }
 
 // findMismatches reports certificates with the wrong name, key usage or CA. Peer certificates are always
@@ -282,9 +283,7 @@ func (e *Evidence) mayUseAsClientCert(c cluster.Certificate) bool {
 // peers reject can cut off either side.
 func addMismatch(s *detectorRun, id ID, c cluster.Certificate, what string) *Finding {
 	f := s.add(id, cluster.Warning, "", "The %s certificate %s at %s %s", c.Kind, c.Subject, cluster.SafeEndpoint(c.Endpoint), what)
-	f.certMember, f.isServerCert, f.peersUnaffected = s.presenterOf(c), c.Kind == "server", s.peersUnaffected(c)
-	f.isPeerCert = c.Kind == "peer"
-	f.isAutoTLS = isAutoTLS(c)
+	f.aboutCertificate = s.useOf(c)
 	f.mayBeHarmless = f.isPeerCert && len(s.Verdict.List) == 1 // No peer verifies it.
 
 	which := "The " + c.Kind + " certificate "
@@ -301,19 +300,12 @@ var mismatchAlertTexts = map[ID]string{
 // presenterOf returns the label of the member at whose address the certificate was seen, or "" unless exactly
 // one member matches.
 func (e *Evidence) presenterOf(c cluster.Certificate) string {
-	var labels []string
-	for i := range e.Verdict.Members {
-		m := &e.Verdict.Members[i]
+	labels := e.labels(func(m *cluster.Member) bool {
 		listed := cluster.FindMember(e.Verdict.List, m.ID)
-		addresses := slices.Concat(listed.ClientURLs, listed.PeerURLs, []string{e.Endpoints[m.ID]})
-		for _, f := range e.failedEndpointsOf(m) {
-			addresses = append(addresses, f.Endpoint)
-		}
-
-		if c.Endpoint != "" && slices.Contains(addresses, c.Endpoint) {
-			labels = append(labels, m.Label)
-		}
-	}
+		failed := lists.Map(e.failedEndpointsOf(m), func(f cluster.EndpointFailure) string { return f.Endpoint })
+		addresses := slices.Concat(listed.ClientURLs, listed.PeerURLs, []string{e.Endpoints[m.ID]}, failed)
+		return c.Endpoint != "" && slices.Contains(addresses, c.Endpoint)
+	})
 
 	if len(labels) != 1 {
 		return ""

@@ -78,13 +78,10 @@ func findIdleMembers(s *detectorRun) {
 		return
 	}
 
-	var idle []string
-	for i := range s.Verdict.Members {
-		m := &s.Verdict.Members[i]
-		if load, known := s.clientLoad(m).Get(); known && load < idleFraction*most {
-			idle = append(idle, m.Label)
-		}
-	}
+	idle := s.labels(func(m *cluster.Member) bool {
+		load, known := s.clientLoad(m).Get()
+		return known && load < idleFraction*most
+	})
 	if len(idle) > 0 {
 		s.add(MembersIdle, cluster.Info, "", "Hardly any client uses %s, so the other members carry all reads and watches.", strings.Join(idle, " or "))
 	}

@@ -200,18 +200,13 @@ func startPeers(s *Situation, f Finding) []display.Step {
 		return nil
 	}
 
-	dir := "DIR"
-	if m := s.onThisHost(f.Member); m != nil && m.Data.OnHost != "" {
-		dir = display.ShellQuote(m.Data.OnHost)
-	}
-
 	busy := display.Do("Check whether the process is busy or suspended. Frequent password logins, for example, can use up its CPU time:",
 		"top -b -n 1 | head -n 15")
 	others := s.inspectMember("Check whether the other members are running. " +
 		"Start any that are not, including any that were added but never started, because no member can be removed without a quorum. " +
 		"If they are running, test the network to their peer URLs, including with large packets. On their hosts:")
 	repair := display.Do("If the other members are lost for good, this prints how to continue without them. It changes nothing:",
-		s.ctl("repair quorum --data-dir="+dir))
+		s.ctl("repair quorum --data-dir="+s.quotedDataDir(f.Member)))
 
 	switch {
 	case f.ExplainedBy != "":

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
@@ -212,13 +213,10 @@ func (in *inspection) mayServe(listenFlag string, u host.URL) bool {
 
 // requiresTLS reports whether u uses http although the member serves that port only over https.
 func (in *inspection) requiresTLS(listenFlag string, u host.URL) bool {
-	schemes := map[string]bool{}
-	for _, l := range in.Settings.URLs(listenFlag) {
-		if l.Port == u.Port {
-			schemes[l.Scheme] = true
-		}
+	serves := func(scheme string) bool {
+		return slices.ContainsFunc(in.Settings.URLs(listenFlag), func(l host.URL) bool { return l.Port == u.Port && l.Scheme == scheme })
 	}
-	return u.Scheme == "http" && schemes["https"] && !schemes["http"]
+	return u.Scheme == "http" && serves("https") && !serves("http")
 }
 
 // fixUnservedURLs returns the steps for advertised URLs at which the member is not listening. Either setting may be wrong.
@@ -334,11 +332,8 @@ func (in *inspection) checkInitialCluster() {
 	// scheme and port.
 	advertised := in.Settings.URLs(own.Name)
 	named := slices.ContainsFunc(slices.Concat(its, advertised), func(u host.URL) bool { _, ok := u.Socket(); return !ok || u.Host == "localhost" })
-	ports := func(urls []host.URL) (all []string) {
-		for _, u := range urls {
-			all = append(all, u.Scheme+u.Port)
-		}
-		return slices.Sorted(slices.Values(all))
+	ports := func(urls []host.URL) []string {
+		return slices.Sorted(slices.Values(lists.Map(urls, func(u host.URL) string { return u.Scheme + u.Port })))
 	}
 	switch {
 	case len(its) == 0:

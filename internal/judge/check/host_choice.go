@@ -17,11 +17,7 @@ func clusterChoiceFindings(here *host.Host, e *Evidence, state cluster.HealthSta
 			continue
 		}
 
-		f := Finding{
-			ID: ClusterNotChosen, Severity: cluster.SeverityUnknown, Source: Host, Text: d.Text,
-			stoppedCandidate: d.Stopped,
-		}
-		found = append(found, f)
+		found = append(found, Finding{ID: ClusterNotChosen, Severity: cluster.SeverityUnknown, Source: Host, Text: d.Text, stoppedCandidate: d.Stopped})
 	}
 	return found
 }

@@ -3,7 +3,6 @@ package check
 import (
 	"crypto/x509"
 	"fmt"
-	"io/fs"
 	"net"
 	"slices"
 	"strconv"
@@ -11,6 +10,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
@@ -109,14 +109,11 @@ func (in *inspection) checkTLSFlags(s listenerSide) bool {
 	missing := slices.DeleteFunc([]string{s.prefix + "cert-file", s.prefix + "key-file"}, func(flag string) bool {
 		return !in.Settings.Get(flag).Value.Absent()
 	})
-	url := in.Settings.Get(s.listen[slices.IndexFunc(s.listen, func(flag string) bool { return in.Settings.ServesTLS(flag) })])
-	if len(missing) > 0 {
-		in.addMissingTLSFlags(url, missing)
+	if len(missing) == 0 {
+		return true
 	}
-	return len(missing) == 0
-}
 
-func (in *inspection) addMissingTLSFlags(url host.Setting, missing []string) {
+	url := in.Settings.Get(lists.First(s.listen, func(flag string) bool { return in.Settings.ServesTLS(flag) }))
 	flag := missing[0]
 	name := url.Form.Write(flag, "")
 	mend, ignored := in.editSettingSteps(url, "Set "+name+" for the URL"), ""
@@ -130,6 +127,7 @@ func (in *inspection) addMissingTLSFlags(url host.Setting, missing []string) {
 	}
 
 	in.addFlaw(CertificateFiles, preventsStart, mend, "%v uses https, but %s is not set%s", url, name, ignored)
+	return false
 }
 
 func (in *inspection) checkTLSFile(s listenerSide, name string) (usable bool) {
@@ -195,10 +193,8 @@ func (in *inspection) addDeniedUntrustedPath(does effect, verb string, setting h
 }
 
 func describeRefusal(r *host.Refusal) string {
-	return "it runs as user " + r.User.Name + ", and " + r.Path + " belongs to " + r.Owner + " with mode " + octal(r.Mode)
+	return fmt.Sprintf("it runs as user %s, and %s belongs to %s with mode %04o", r.User.Name, r.Path, r.Owner, r.Mode.Perm())
 }
-
-func octal(mode fs.FileMode) string { return fmt.Sprintf("%04o", mode.Perm()) }
 
 // grantAccess returns the step that gives etcd's user the given permissions on a path. A path that does not contain
 // "etcd" may be used by other programs, so its owner is not changed.

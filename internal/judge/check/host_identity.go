@@ -5,23 +5,27 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
 // identify returns an inspection that knows which listed member m is, and has not looked for flaws.
 func identify(here *host.Host, m *host.Member, e *Evidence) *inspection {
-	in := &inspection{Member: m, identity: here.Identify(m, &e.Verdict), ownLabel: m.Name(), localHost: here, localCtl: e.connection.Local().Ctl(), now: e.Now}
+	in := &inspection{Member: m, identity: here.Identify(m, &e.Verdict), label: m.Name(), localHost: here, localCtl: e.connection.Local().Ctl(), now: e.Now}
 	switch {
 	case in.identity.Live != nil:
-		in.ownLabel = in.identity.Live.Label
+		in.label = in.identity.Live.Label
 	case in.identity.Clashes && isUp(e.member(m.Name())): // Its faults must not count against the member that has its name.
-		in.ownLabel += "-local"
+		in.label += "-local"
 	}
 	return in
 }
 
-func (in *inspection) label() string { return in.ownLabel }
+// finding returns a finding about the member.
+func (in *inspection) finding(id ID, severity cluster.Severity, text string, fixSteps ...display.Step) Finding {
+	return Finding{ID: id, Severity: severity, Source: Host, Member: in.label, Text: text, fixSteps: fixSteps}
+}
 
 // inspectionOf returns the member on this host that has the given label, or nil if there is none.
 func (s *Situation) inspectionOf(label string) *inspection {
@@ -33,7 +37,7 @@ func (s *Situation) inspectionOf(label string) *inspection {
 		// After a rename, the member list keeps the old name until the member has run with the new name.
 		in := identify(s.Host, m, &s.Evidence)
 		hasNewName := m.Name() == label && s.member(label) == nil
-		if (in.label() == label || hasNewName) && !m.Foreign {
+		if (in.label == label || hasNewName) && !m.Foreign {
 			return in
 		}
 	}
@@ -46,6 +50,14 @@ func (s *Situation) onThisHost(label string) *host.Member {
 		return in.Member
 	}
 	return nil
+}
+
+// quotedDataDir returns the data directory of a member on this host for a command, or else a placeholder.
+func (s *Situation) quotedDataDir(label string) string {
+	if m := s.onThisHost(label); m != nil && m.Data.OnHost != "" {
+		return display.ShellQuote(m.Data.OnHost)
+	}
+	return "DIR"
 }
 
 // memberListEntry returns the entry of a member on any host, or the zero value.
@@ -71,7 +83,7 @@ func (s *Situation) joinsFromHere(entry cluster.ID) bool {
 // wrongIdentity returns the finding for a stopped member that etcd would start as another member.
 func (in *inspection) wrongIdentity(e *Evidence) (_ Finding, found bool) {
 	stored, original := in.Data.Stored.Or(host.Stored{}), in.identity.Original
-	f := Finding{ID: WrongIdentity, Severity: cluster.Warning, Source: Host, Member: in.label()}
+	f := in.finding(WrongIdentity, cluster.Warning, "")
 
 	switch {
 	case in.identity.Standing == host.Copy:
@@ -80,10 +92,10 @@ func (in *inspection) wrongIdentity(e *Evidence) (_ Finding, found bool) {
 			copied = "a copy of the data"
 		}
 		f.Text = fmt.Sprintf("Member %s must not be started: it has %s of member %s, which is running at %s.",
-			in.label(), copied, e.Verdict.LabelOf(original.ID), cluster.SafeEndpoint(strings.Join(original.PeerURLs, ",")))
+			in.label, copied, e.Verdict.LabelOf(original.ID), cluster.SafeEndpoint(strings.Join(original.PeerURLs, ",")))
 	case in.identity.Standing == host.AddedAgain && !stored.Removed && !slices.Contains(e.Verdict.ClusterIDs, stored.ClusterID):
 		f.Text = fmt.Sprintf("Member %s was added, but cannot join: the data in %s belongs to another cluster, with the ID %v.",
-			in.label(), in.Data.OnHost, stored.ClusterID)
+			in.label, in.Data.OnHost, stored.ClusterID)
 	}
 	return f, f.Text != ""
 }

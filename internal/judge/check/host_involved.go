@@ -26,18 +26,18 @@ var relevantFlags = map[ID][]string{
 func (in *inspection) withSettings(findings []Finding) []Finding {
 	findings = slices.Clone(findings)
 	for i, f := range findings {
-		if !in.Quotable() || !f.canAffect(in.label()) {
+		if !in.Quotable() || !f.canAffect(in.label) {
 			continue
 		}
 
 		// Several sources may report the same fault, so add the settings only to the first such finding.
-		if slices.ContainsFunc(findings[:i], func(earlier Finding) bool { return earlier.ID == f.ID && earlier.canAffect(in.label()) }) {
+		if slices.ContainsFunc(findings[:i], func(earlier Finding) bool { return earlier.ID == f.ID && earlier.canAffect(in.label) }) {
 			continue
 		}
 
 		for _, flag := range relevantFlags[f.ID] {
 			if s := settingInUse(in.Member, flag); s.Value.Present() && s.Origin.File != host.Default {
-				findings[i].Figures = append(slices.Clip(findings[i].Figures), fmt.Sprintf("%s: %v is %s.", in.label(), s, s.Quoted()))
+				findings[i].Figures = append(slices.Clip(findings[i].Figures), fmt.Sprintf("%s: %v is %s.", in.label, s, s.Quoted()))
 			}
 		}
 	}

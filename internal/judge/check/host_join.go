@@ -59,18 +59,18 @@ func (s *Situation) takePlace(in *inspection) []display.Step {
 	stored := in.Data.Stored.Or(host.Stored{})
 	switch {
 	case !in.Data.HasLog:
-		steps = append(steps, in.Site.Do("Start "+in.label()+", which is in the member list as "+entry.ID.String()+":", platform.AfterEdit(platform.Site.Resume)))
+		steps = append(steps, in.Site.Do("Start "+in.label+", which is in the member list as "+entry.ID.String()+":", platform.AfterEdit(platform.Site.Resume)))
 	case stored.ID == 0 || !in.Site.Known() || in.Site.DataDir == "":
-		steps = append(steps, display.Do("Stop "+in.label()+", move its data aside, and start it. Do not add it again."))
+		steps = append(steps, display.Do("Stop "+in.label+", move its data aside, and start it. Do not add it again."))
 	default:
-		steps = append(steps, display.Do("Do not add "+in.label()+" again: it is in the member list as "+entry.ID.String()+". "+
+		steps = append(steps, display.Do("Do not add "+in.label+" again: it is in the member list as "+entry.ID.String()+". "+
 			"Move its data aside, and start it:", emptyAndStart(in.Member, stored.ID)...))
 	}
 
 	if !entry.IsLearner {
 		return steps
 	}
-	ctl := s.ctlWithout(in.label())
+	ctl := s.ctlWithout(in.label)
 	return append(steps, display.Do("If the command that added it is still waiting, that command promotes it. "+
 		"Otherwise, unless it is meant to stay a learner, promote it once it has started:",
 		platform.RetryLoop("{ "+ctl+" member list | grep '"+entry.ID.String()+", started'; }"), ctl+" member promote "+entry.ID.String()))

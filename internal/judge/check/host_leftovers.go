@@ -14,32 +14,26 @@ import (
 // leftovers returns the findings for temporary changes that a recovery has left on the member. It works even
 // if the other settings are invalid.
 func (in *inspection) leftovers() (found []Finding) {
-	add := func(id ID, severity cluster.Severity, text string, mend []display.Step) {
-		f := Finding{
-			ID: id, Severity: severity, Source: Host, Member: in.label(), Text: text,
-			fixSteps: mend,
-		}
-		found = append(found, f)
-	}
-	member := "Member " + in.label()
+	member := "Member " + in.label
 
 	if in.Forced != nil {
 		severity, text := in.describeForceFlag()
-		add(ForceNewClusterSet, severity, member+text, in.removeForceFlag())
+		found = append(found, in.finding(ForceNewClusterSet, severity, member+text, in.removeForceFlag()...))
 	}
 	if len(in.Resets) > 0 {
 		severity, text := in.describeReset()
-		add(ClusterResetSet, severity, member+text, in.removeSettingsSteps(in.Resets...))
+		found = append(found, in.finding(ClusterResetSet, severity, member+text, in.removeSettingsSteps(in.Resets...)...))
 	}
 
 	for _, file := range in.Parked {
 		back := "mv -n " + display.ShellQuote(file) + " " + display.ShellQuote(path.Dir(in.Site.Manifest))
-		add(ManifestParked, cluster.Warning, "The kubelet is not running "+path.Base(file)+", which was moved to "+path.Dir(file)+".",
-			singleStep("Once etcd is working and all members are restored, move the manifest back:", back))
+		text := "The kubelet is not running " + path.Base(file) + ", which was moved to " + path.Dir(file) + "."
+		found = append(found, in.finding(ManifestParked, cluster.Warning, text,
+			display.Do("Once etcd is working and all members are restored, move the manifest back:", back)))
 	}
 	if in.Quotable() && in.hasRootCertificate() {
-		add(RootCertificateSet, cluster.Warning, member+" serves and trusts only a one-day certificate for the root user, set in "+
-			in.Settings.Get("trusted-ca-file").String()+". Other clients cannot connect with TLS.", nil)
+		found = append(found, in.finding(RootCertificateSet, cluster.Warning, member+" serves and trusts only a one-day certificate for the root user, set in "+
+			in.Settings.Get("trusted-ca-file").String()+". Other clients cannot connect with TLS."))
 	}
 	return found
 }
@@ -86,8 +80,7 @@ func (in *inspection) removeSettingsSteps(settings ...host.Setting) []display.St
 }
 
 func listOfSettings(settings []host.Setting) string {
-	all := lists.Map(settings, host.Setting.String)
-	return display.List(all)
+	return display.List(lists.Map(settings, host.Setting.String))
 }
 
 // describeReset returns the severity and text of the ClusterResetSet finding. It mirrors start in k3s's
@@ -120,7 +113,7 @@ func (in *inspection) hasRootCertificate() bool {
 // refused the forced start. Only that flag prevents the member from running with its incomplete WAL, so it
 // must not restart automatically once the flag is gone.
 func (in *inspection) stopBeforeRemovingFlag(leftovers, logged []Finding) []Finding {
-	refused := slices.ContainsFunc(logged, func(f Finding) bool { return f.ID == ForcedStartRefused && f.Member == in.label() && !f.hasEnded() })
+	refused := slices.ContainsFunc(logged, func(f Finding) bool { return f.ID == ForcedStartRefused && f.Member == in.label && !f.hasEnded() })
 	for i, f := range leftovers {
 		if refused && f.ID == ForceNewClusterSet && !in.Foreign {
 			leftovers[i].fixSteps = append(singleStep("Keep the member from restarting automatically:", in.Site.Stop()...), f.fixSteps...)

@@ -14,11 +14,11 @@ func (in *inspection) mergeLogFindings(certain, rest, logged []Finding) (_, _, _
 	}
 
 	for i, l := range logged {
-		if l.Member == in.label() && l.ID.Has(LosesData) && in.Data.OnHost != "" {
+		if l.Member == in.label && l.ID.Has(LosesData) && in.Data.OnHost != "" {
 			logged[i].Figures = append(slices.Clip(l.Figures), "Its data is in "+in.Data.OnHost+".")
 		}
 
-		if l.Member == in.label() || l.Member == "" {
+		if l.Member == in.label || l.Member == "" {
 			logged[i].Figures = slices.Concat(logged[i].Figures, in.peerURLFigures(l))
 		}
 
@@ -57,7 +57,7 @@ func mergeDuplicates(certain, logged []Finding) (_, rest []Finding) {
 // withSignal merges a logged shutdown signal into the MemberStopped finding. As a separate cause, the signal
 // would hide whatever is preventing the member from starting again.
 func (in *inspection) withSignal(ofHost, logged []Finding) (_, _ []Finding) {
-	isSignal := func(f Finding) bool { return f.Detail == detailBySignal && f.Member == in.label() }
+	isSignal := func(f Finding) bool { return f.Detail == detailBySignal && f.Member == in.label }
 	signal := slices.IndexFunc(logged, isSignal)
 	stopped := slices.IndexFunc(ofHost, func(f Finding) bool { return f.ID == MemberStopped })
 

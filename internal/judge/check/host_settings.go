@@ -219,7 +219,7 @@ func (in *inspection) checkCommandLine() (rejected []host.Setting) {
 	for _, s := range in.Settings.All {
 		before := len(in.flaws)
 		text, _ := s.Value.Text()
-		v, variableToo := in.lookupEnvVariable(s.Name)
+		v, variableToo := lists.Find(in.Settings.All, func(v host.Setting) bool { return v.Form == host.Variable && v.Name == s.Name })
 		switch {
 		case s.Form == host.Operand && len(rejected) == 0 && systemdDirective.MatchString(text):
 			in.addRejectedSetting(FlagUnknown, s, "Remove the backslash from the end of the preceding line",
@@ -258,10 +258,6 @@ func quoteUnlessSecret(s, previous host.Setting) string {
 		return ""
 	}
 	return ": " + config.Quote(text)
-}
-
-func (in *inspection) lookupEnvVariable(name string) (host.Setting, bool) {
-	return lists.Find(in.Settings.All, func(s host.Setting) bool { return s.Form == host.Variable && s.Name == name })
 }
 
 func (in *inspection) checkIgnored() {

@@ -98,8 +98,7 @@ func (in *inspection) freeSpaceSteps(disk host.Disk, dir string) []display.Step 
 // lead the report: the members store the same data, so the missing ones may have run out of space first.
 func (in *inspection) shortageFindings(e *Evidence, size int) (found []Finding) {
 	for _, shortage := range in.shortages {
-		f := Finding{ID: OutOfDiskSpace, Severity: cluster.Warning, Source: Host, Member: in.label()}
-		f.Text = "Member " + in.label() + " will stop when it needs more disk space: " + shortage.clause + "."
+		f := in.finding(OutOfDiskSpace, cluster.Warning, "Member "+in.label+" will stop when it needs more disk space: "+shortage.clause+".")
 
 		steps := shortage.steps
 		if shortage.needsRestart {

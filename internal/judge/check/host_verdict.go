@@ -29,7 +29,7 @@ type inspection struct {
 	*host.Member
 
 	identity  host.Identity
-	ownLabel  string
+	label     string
 	localHost *host.Host
 	localCtl  string // the beginning of a ctl command that finds the member even after its addresses have changed
 	now       time.Time
@@ -73,13 +73,9 @@ func inspect(here *host.Host, m *host.Member, e *Evidence) *inspection {
 // isRunning reports whether the member is running. A response also counts as proof, because the process may be
 // hidden from us.
 func (in *inspection) isRunning() bool {
-	socket, _ := in.endpoint().Socket()
+	endpoint, _ := host.ParseURL(in.Connection.Endpoint) // On error, the empty URL matches no socket.
+	socket, _ := endpoint.Socket()
 	return in.Process != nil || isUp(in.identity.Live) && in.localHost.MemberAt(socket) == nil
-}
-
-func (in *inspection) endpoint() host.URL {
-	u, _ := host.ParseURL(in.Connection.Endpoint) // On error, the empty URL matches no socket.
-	return u
 }
 
 // StartBlocker returns the ID of the first problem that certainly prevents a member on this host from
@@ -183,8 +179,8 @@ func (in *inspection) waitingFindings(e *Evidence, size int) []Finding {
 		return nil
 	}
 
-	f := Finding{ID: MemberWaitsForPeers, Severity: cluster.Critical, Source: Host, Member: in.label()}
-	f.Text = fmt.Sprintf("Member %s is running but is not responding in time. It is one of %d voting members.", in.label(), size)
+	f := in.finding(MemberWaitsForPeers, cluster.Critical,
+		fmt.Sprintf("Member %s is running but is not responding in time. It is one of %d voting members.", in.label, size))
 	if started := in.Process.Started; !started.IsZero() {
 		f.Figures = []string{fmt.Sprintf("Its process %d started %s ago", in.Process.PID, display.Duration(in.now.Sub(started)))}
 	}
@@ -238,11 +234,8 @@ func (in *inspection) whyCannotQuery(e *Evidence) *Finding {
 			authority = file.Value.String() + ", its " + file.String()
 		}
 
-		return &Finding{
-			ID: NoAcceptedCertificate, Severity: cluster.SeverityUnknown, Source: Host, Member: in.label(),
-			Text: fmt.Sprintf("Member %s is running, "+
-				"but none of the certificates we may use for it is a valid client certificate signed by %s.", in.label(), authority),
-		}
+		return new(in.finding(NoAcceptedCertificate, cluster.SeverityUnknown, fmt.Sprintf("Member %s is running, "+
+			"but none of the certificates we may use for it is a valid client certificate signed by %s.", in.label, authority)))
 	}
 	return nil
 }
@@ -262,7 +255,7 @@ func (in *inspection) findings(e *Evidence, size int) (certain, rest []Finding) 
 	silent := allFailWith(e.Verdict.Failed, cluster.ReasonTimeout)
 
 	for _, flaw := range in.flaws {
-		f := Finding{ID: flaw.id, Severity: cluster.Warning, Source: Host, Member: in.label(), Text: "Member " + in.label()}
+		f := in.finding(flaw.id, cluster.Warning, "Member "+in.label)
 		if !in.Foreign {
 			f.fixSteps = flaw.fixSteps
 		}
@@ -317,11 +310,9 @@ func (in *inspection) findings(e *Evidence, size int) (certain, rest []Finding) 
 // stoppedFinding returns the MemberStopped finding. Like MemberDown, it is only a warning if the other members still
 // have a quorum.
 func (in *inspection) stoppedFinding(e *Evidence) Finding {
-	f := Finding{
-		ID: MemberStopped, Severity: cluster.Critical, Source: Host, Member: in.label(),
-		Text: "Member " + in.label() + " is not running.",
-		site: in.Site,
-	}
+	f := in.finding(MemberStopped, cluster.Critical, "Member "+in.label+" is not running.")
+	f.site = in.Site
+
 	isOfThisCluster := in.identity.Live != nil || in.identity.MustJoin()
 	if isOfThisCluster && cluster.IsTrue(e.Verdict.HasQuorum) {
 		f.Severity = cluster.Warning
@@ -334,11 +325,10 @@ func (in *inspection) stoppedFinding(e *Evidence) Finding {
 
 func otherMemberFinding(here *host.Host, m *host.Member, now time.Time) Finding {
 	f := Finding{ID: OtherMemberHere, Severity: cluster.Info, Source: Host, Text: "This host also has member " + m.Describe()}
-	switch {
-	case m.Process != nil && m.Connection.Endpoint != "":
-		f.Text += ", at " + m.Connection.Endpoint + "."
-		return f
-	case m.Process != nil:
+	if m.Process != nil {
+		if m.Connection.Endpoint != "" {
+			f.Text += ", at " + m.Connection.Endpoint
+		}
 		f.Text += "."
 		return f
 	}

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -248,10 +249,8 @@ func alarmIsActive(v *cluster.Verdict, kind string) bool {
 
 // loggedMember returns the logged member with the given label. Any other label is treated as a peer's ID, and may be empty.
 func (l Logs) loggedMember(label string) LoggedMember {
-	for _, w := range l.Members {
-		if w.Label == label {
-			return w
-		}
+	if w, found := lists.Find(l.Members, func(w LoggedMember) bool { return w.Label == label }); found {
+		return w
 	}
 	return LoggedMember{ID: label}
 }
@@ -317,7 +316,7 @@ func (l Logs) loggedOnlyReleases(e *Evidence) []Finding {
 	var logged []LoggedMember
 	for _, w := range l.Members {
 		m := l.liveMember(&e.Verdict, w.Label)
-		reported := slices.ContainsFunc(e.runningVersions(), func(r Running) bool { return r.Version == w.Version })
+		reported := slices.ContainsFunc(e.Verdict.Members, func(m cluster.Member) bool { return m.Status != nil && m.Status.Version == w.Version })
 		if reported || isUp(m) || w.foreignTo(&e.Verdict) {
 			continue
 		}
@@ -330,23 +329,24 @@ func (l Logs) loggedOnlyReleases(e *Evidence) []Finding {
 	return LoggedVersionFindings(logged)
 }
 
-// LoggedVersionFindings is like [VersionFindings], but for versions found in logs. It reports version skew only between
+// LoggedVersionFindings returns the findings about the versions in logs. It reports version skew only between
 // members that ran at the same time, because a member whose log ends earlier may have been upgraded since.
 func LoggedVersionFindings(writers []LoggedMember) []Finding {
-	var all, latest []Running
+	var all, latest []releaseGroup
 	for _, w := range writers {
-		r := Running{Member: w.Label, Version: w.Version}
-		all = append(all, r)
+		all = withMember(all, w.Label, w.Version)
 
 		endsLater := func(other LoggedMember) bool { return other.LastLine.Sub(w.LastLine) > maxLogAge }
 		if w.LastLine.IsZero() || !slices.ContainsFunc(writers, endsLater) {
-			latest = append(latest, r)
+			latest = withMember(latest, w.Label, w.Version)
 		}
 	}
 
-	skew := slices.DeleteFunc(VersionFindings(latest, Log), func(f Finding) bool { return f.ID != VersionSkew })
-	rest := slices.DeleteFunc(VersionFindings(all, Log), func(f Finding) bool { return f.ID == VersionSkew })
-	return append(skew, rest...)
+	found := slices.Concat(skewFindings(latest), unsupportedFindings(all), defectFindings(all))
+	for i := range found {
+		found[i].Source = Log
+	}
+	return found
 }
 
 // identityNotes returns a note for each log whose label does not directly match a member of the cluster.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -57,11 +58,8 @@ func (e *Evidence) peerPortOpen(m *cluster.Member) bool {
 
 // closedPeerPort returns the member's first peer port and true if connections to all of its peer ports fail.
 func (e *Evidence) closedPeerPort(m *cluster.Member) (cluster.PeerPort, bool) {
-	i := slices.IndexFunc(e.PeerPorts, func(p cluster.PeerPort) bool { return p.Member == m.ID })
-	if i < 0 || e.peerPortOpen(m) {
-		return cluster.PeerPort{}, false
-	}
-	return e.PeerPorts[i], true
+	port, tried := lists.Find(e.PeerPorts, func(p cluster.PeerPort) bool { return p.Member == m.ID })
+	return port, tried && !e.peerPortOpen(m)
 }
 
 // peerPortFigures describes the result of connecting to each of a member's peer URLs.

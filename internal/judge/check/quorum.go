@@ -135,7 +135,7 @@ func findQuorum(s *detectorRun) {
 			f.Text += " This host may be the one that is cut off."
 		}
 		voters, known := v.Voters.Get()
-		f.dueToOutage = known && 2*len(votersDown(v)) >= voters
+		f.dueToOutage = known && 2*len(s.votersDown()) >= voters
 		if !f.dueToOutage {
 			f.Figures = s.longSyncFigures()
 		}
@@ -167,18 +167,13 @@ func (e *Evidence) longSyncFigures() (figures []string) {
 // whyUnreachable returns the text of the Unreachable finding. The text gives the reason if all endpoints fail
 // with the same TLS error.
 func whyUnreachable(failed []cluster.EndpointFailure) string {
-	if len(failed) == 0 {
-		return "No endpoint is responding."
-	}
-
-	switch reason := failed[0].Failure.Reason; {
-	case !reason.TLS() || !allFailWith(failed, reason):
-		return "No endpoint is responding."
-	case reason == cluster.ReasonTLSExpired:
+	switch {
+	case allFailWith(failed, cluster.ReasonTLSExpired):
 		return "The members' certificates have expired or are not valid yet: no client that verifies them can connect."
-	default:
-		return "No TLS connection can be made. " + reason.Help()
+	case len(failed) > 0 && failed[0].Failure.Reason.TLS() && allFailWith(failed, failed[0].Failure.Reason):
+		return "No TLS connection can be made. " + failed[0].Failure.Reason.Help()
 	}
+	return "No endpoint is responding."
 }
 
 func allFailWith(failed []cluster.EndpointFailure, reason cluster.Reason) bool {
@@ -328,7 +323,7 @@ func regainQuorum(s *Situation, _ Finding) []display.Step {
 	repair := display.Do("If members are lost for good, this prints how to continue with the remaining members. It changes nothing:",
 		s.ctl("repair quorum"))
 
-	down := slices.DeleteFunc(votersDown(&s.Verdict), func(label string) bool {
+	down := slices.DeleteFunc(s.votersDown(), func(label string) bool {
 		return s.hasLostData(label) || s.onThisHost(label) != nil || s.peerPortOpen(s.member(label))
 	})
 	switch {
@@ -370,13 +365,8 @@ func (s *Situation) stallMayPreventElection() bool {
 }
 
 // votersDown returns the labels of the voting members that have joined the cluster but are not responding.
-func votersDown(v *cluster.Verdict) (labels []string) {
-	for _, m := range v.Members {
-		if cluster.IsFalse(m.Up) && m.Started && !m.Learner {
-			labels = append(labels, m.Label)
-		}
-	}
-	return labels
+func (e *Evidence) votersDown() []string {
+	return e.labels(func(m *cluster.Member) bool { return cluster.IsFalse(m.Up) && m.Started && !m.Learner })
 }
 
 func addMemberOrDropEndpoint(s *Situation, _ Finding) []display.Step {

@@ -63,9 +63,5 @@ func restoreFromDatabase(s *Situation, f Finding) []display.Step {
 		return diagnoseFirst(keep)
 	}
 
-	dir := "DIR"
-	if m := s.onThisHost(f.Member); m != nil && m.Data.OnHost != "" {
-		dir = display.ShellQuote(m.Data.OnHost)
-	}
-	return singleStep(keep+" Remove --force-new-cluster first. This prints the steps and changes nothing:", s.ctl("repair quorum --data-dir="+dir))
+	return singleStep(keep+" Remove --force-new-cluster first. This prints the steps and changes nothing:", s.ctl("repair quorum --data-dir="+s.quotedDataDir(f.Member)))
 }

@@ -3,9 +3,11 @@ package check
 import (
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
@@ -237,8 +239,8 @@ func findStoppedCompaction(s *detectorRun) {
 // findLongHistory reports a cluster that has many revisions and has never been compacted. It skips Kubernetes
 // clusters, because the API server compacts them.
 func findLongHistory(s *detectorRun) {
-	compacted, known := s.compactedRevision().Get()
-	if revision := s.revision(); known && compacted <= 0 && revision >= minUncompactedRevisions && !cluster.IsTrue(s.Kubernetes) {
+	neverCompacted := slices.Equal(s.compactedRevisions(), []int64{0})
+	if revision := s.revision(); neverCompacted && revision >= minUncompactedRevisions && !cluster.IsTrue(s.Kubernetes) {
 		s.add(NeverCompacted, cluster.Info, "", "None of the %d revisions has been compacted. "+
 			"Without compaction, the database grows with every write until it is full. "+
 			"This is expected if auto-compaction is configured and its first retention period has not passed yet.", revision)
@@ -255,12 +257,13 @@ func (e *Evidence) revision() (highest int64) {
 	return highest
 }
 
-// compactedRevision returns the highest revision up to which a member has been compacted.
-func (e *Evidence) compactedRevision() (highest cluster.Opt[float64]) {
+// compactedRevisions returns the distinct revisions up to which the members are known to be compacted, lowest first.
+func (e *Evidence) compactedRevisions() (all []int64) {
 	for _, d := range e.Digests {
 		if at, known := d.Value(cluster.DigestCompactRevision).Get(); known {
-			highest = cluster.Known(max(at, highest.Or(at)))
+			all = lists.AppendNew(all, int64(max(at, 0)))
 		}
 	}
-	return highest
+	slices.Sort(all)
+	return all
 }

@@ -42,11 +42,8 @@ func freeSpace(s *Situation, f Finding) []display.Step {
 		return []display.Step{{Text: "Only learners are responding, and they reject the commands that free space. " +
 			"Add the client URL of a voting member to the endpoints, and run this diagnosis again."}}
 	case raised && !cluster.IsFalse(v.HasQuorum):
-		repair := display.Step{
-			Text: "Free up space and disarm the alarm. This command prints its plan and asks before it changes anything. " +
-				"If it refuses or cannot finish, it prints what to run next:",
-			Commands: []string{s.ctl("repair nospace" + space.QuotaFlag(s.Quotas))},
-		}
+		repair := display.Do("Free up space and disarm the alarm. This command prints its plan and asks before it changes anything. "+
+			"If it refuses or cannot finish, it prints what to run next:", s.ctl("repair nospace"+space.QuotaFlag(s.Quotas)))
 		return slices.Concat(s.withDefragmentationCaution(repair), rootRoleNote(s), preventRefill(s))
 	case !cluster.IsTrue(v.HasQuorum) || len(voters) == 0:
 		return singleStep("Space can only be freed with a quorum, so restore the quorum first.")
@@ -78,13 +75,11 @@ func shrinkBeforeAlarm(s *Situation, survey space.Survey, voters []cluster.ID) [
 	}
 
 	steps := append(defragmentationSteps(s, toDefragment), own...)
-	if !onlyFreePages {
-		steps = append(compactionSteps(s, first), steps...)
-	}
-
 	if onlyFreePages {
 		return steps
 	}
+
+	steps = append(compactionSteps(s, first), steps...)
 	if known && !bySize && data <= survey.WithLargestQuota().Quota/2 {
 		return steps // Only a member with a smaller quota is short of space.
 	}
@@ -144,14 +139,7 @@ func rootRoleNote(s *Situation) []display.Step {
 // compactedUnevenly reports whether some members may have missed a compaction that others have done.
 // That happens if their revisions differ.
 func compactedUnevenly(s *Situation) bool {
-	compacted := map[float64]bool{}
-	for _, d := range s.Digests {
-		if at, known := d.Value(cluster.DigestCompactRevision).Get(); known {
-			compacted[max(at, 0)] = true
-		}
-	}
-
-	return len(compacted) > 1 || s.has(MemberDataDiffers)
+	return len(s.compactedRevisions()) > 1 || s.has(MemberDataDiffers)
 }
 
 // compactionSteps returns the step that compacts up to the current revision. It returns nil if that revision is
@@ -165,11 +153,11 @@ func compactionSteps(s *Situation, through cluster.ID) []display.Step {
 	const text = "Delete the old revisions, after a backup if there is room for it here. If space is short, run this in a directory on another disk. " +
 		"Lagging watchers will have to read their keys again:"
 
-	switch at, known := s.compactedRevision().Get(); {
-	case !known || revision == 0 || compactedUnevenly(s):
+	switch compacted := s.compactedRevisions(); {
+	case len(compacted) == 0 || revision == 0 || compactedUnevenly(s):
 		// Unlike etcdctl, ctl tolerates a member with nothing to compact, and picks a revision that all members have.
 		return singleStep(text, s.afterBackup(s.ctl("compaction --keep-revisions=0 --ignore-watchers --yes")))
-	case int64(at) >= revision:
+	case compacted[0] >= revision:
 		return nil
 	}
 	return singleStep(text, s.afterBackup(s.etcdctlAt(through, fmt.Sprintf("--command-timeout=5m compact --physical %d", revision))))

@@ -41,7 +41,7 @@ func Advise(findings []Finding, s Situation) []Finding {
 	for i, f := range findings {
 		c := f.ID.Check()
 		f.Runbook = cmp.Or(f.Runbook, RunbookURL(c.Runbook))
-		f.Figures = slices.Concat([]string{}, f.Figures, knownDefectFigures(f, findings))
+		f.Figures = append([]string{}, slices.Concat(f.Figures, knownDefectFigures(f, findings))...)
 
 		f.Steps, s.usedSite = []display.Step{}, false
 		switch name := RunbookName(c.Runbook); {
@@ -65,9 +65,6 @@ func Advise(findings []Finding, s Situation) []Finding {
 
 		if s.usedSite {
 			f.caveat = s.site.Caveat()
-		}
-		if f.Figures == nil {
-			f.Figures = []string{}
 		}
 		advised[i] = f
 	}
@@ -204,6 +201,16 @@ func (e *Evidence) member(label string) *cluster.Member {
 	return lists.FirstInPlace(e.Verdict.Members, func(m *cluster.Member) bool { return m.Label == label })
 }
 
+// labels returns the labels of the members that meet a condition.
+func (e *Evidence) labels(is func(*cluster.Member) bool) (labels []string) {
+	for i := range e.Verdict.Members {
+		if m := &e.Verdict.Members[i]; is(m) {
+			labels = append(labels, m.Label)
+		}
+	}
+	return labels
+}
+
 // byHand returns what a platform leaves to the operator, as instructions among a step's commands.
 func byHand(instructions ...string) (commands []string) {
 	for _, words := range instructions {
@@ -229,16 +236,12 @@ func (s *Situation) platform() platform.Site {
 	if s.Host != nil && len(s.Host.Members) > 0 && !s.Host.Members[0].InContainer {
 		return s.Config.Site
 	}
-	return s.Config.SiteOf(s.platformHints()...)
-}
 
-// platformHints returns the paths and addresses in the evidence from which the platform may be inferred.
-func (s *Situation) platformHints() []string {
-	clues := slices.Clone(s.Logs.Paths)
+	hints := slices.Clone(s.Logs.Paths)
 	for _, m := range s.Verdict.List {
-		clues = append(clues, m.PeerURLs...)
+		hints = append(hints, m.PeerURLs...)
 	}
-	return clues
+	return s.Config.SiteOf(hints...)
 }
 
 // inspectMember returns a step that shows whether a member is running, and its latest log lines.

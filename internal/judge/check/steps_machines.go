@@ -1,7 +1,7 @@
 package check
 
 import (
-	"slices"
+	"cmp"
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
@@ -35,32 +35,17 @@ func machineFor(command string) machine {
 // commands for the host to those of a platform that is managed from elsewhere.
 func oneMachineEach(steps []display.Step) []display.Step {
 	divided := []display.Step{}
-	for _, step := range steps {
-		for {
-			i, next := changeOfMachine(step.Commands)
-			if next == anyMachine {
-				break
+	for _, whole := range steps {
+		part, current := display.Do(whole.Text), anyMachine
+		for _, command := range whole.Commands {
+			needed := cmp.Or(machineFor(command), current)
+			if current != anyMachine && needed != current {
+				divided = append(divided, part)
+				part = display.Do("Then, on " + string(needed) + ":")
 			}
-
-			divided = append(divided, display.Do(step.Text, slices.Clip(step.Commands[:i])...))
-			step = display.Do("Then, on "+string(next)+":", step.Commands[i:]...)
+			part.Commands, current = append(part.Commands, command), needed
 		}
-		divided = append(divided, step)
+		divided = append(divided, part)
 	}
 	return divided
-}
-
-// changeOfMachine returns the index and the machine of the first command that cannot run where the earlier ones do.
-// The machine is anyMachine if there is no such command.
-func changeOfMachine(commands []string) (int, machine) {
-	current := anyMachine
-	for i, command := range commands {
-		switch needed := machineFor(command); {
-		case current == anyMachine:
-			current = needed
-		case needed != anyMachine && needed != current:
-			return i, needed
-		}
-	}
-	return 0, anyMachine
 }

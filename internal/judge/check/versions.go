@@ -62,59 +62,40 @@ var versions = subject{name: Versions, detectors: []func(*detectorRun){findVersi
 
 var upgradeSteps = fixedStep("Upgrade the members one at a time, first to the newest release of their minor version.")
 
-// Running is a member and the etcd version that it reported or logged.
-type Running struct{ Member, Version string }
-
 // releaseGroup is a set of members that run the same release.
 type releaseGroup struct {
 	release cluster.Release
 	members []string
 }
 
-// runningVersions returns the version of each member that returned its status.
-func (e *Evidence) runningVersions() (all []Running) {
-	for i := range e.Verdict.Members {
-		if m := &e.Verdict.Members[i]; m.Status != nil {
-			all = append(all, Running{m.Label, m.Status.Version})
+// runningReleases groups the members that returned their status by release, oldest release first.
+func (e *Evidence) runningReleases() (all []releaseGroup) {
+	for _, m := range e.Verdict.Members {
+		if m.Status != nil {
+			all = withMember(all, m.Label, m.Status.Version)
 		}
 	}
 	return all
 }
 
-// groupByRelease groups the members by release, oldest release first.
-func groupByRelease(running []Running) (all []releaseGroup) {
-	for _, m := range running {
-		r, ok := cluster.ParseRelease(m.Version)
-		if !ok {
-			continue
-		}
-
-		at := slices.IndexFunc(all, func(g releaseGroup) bool { return g.release == r })
-		if at < 0 {
-			at = len(all)
-			all = append(all, releaseGroup{release: r})
-		}
-		all[at].members = append(all[at].members, m.Member)
+// withMember adds a member to the group for its version, unless that cannot be parsed. It keeps the oldest release first.
+func withMember(all []releaseGroup, label, version string) []releaseGroup {
+	release, ok := cluster.ParseRelease(version)
+	if !ok {
+		return all
 	}
 
-	slices.SortFunc(all, func(a, b releaseGroup) int { return a.release.Compare(b.release) })
+	at, found := slices.BinarySearchFunc(all, release, func(g releaseGroup, r cluster.Release) int { return g.release.Compare(r) })
+	if !found {
+		all = slices.Insert(all, at, releaseGroup{release: release})
+	}
+	all[at].members = append(all[at].members, label)
 	return all
-}
-
-// VersionFindings returns the findings about version skew, unsupported versions and known bugs for the given
-// members, attributed to source.
-func VersionFindings(running []Running, source Source) []Finding {
-	all := groupByRelease(running)
-	found := slices.Concat(skewFindings(all), unsupportedFindings(all), defectFindings(all))
-	for i := range found {
-		found[i].Source = source
-	}
-	return found
 }
 
 func findVersions(s *detectorRun) {
-	running := s.runningVersions()
-	for _, g := range groupByRelease(running) {
+	running := s.runningReleases()
+	for _, g := range running {
 		if !slices.ContainsFunc(Defects, func(d Defect) bool { return d.Urgent && d.FixedIn(g.release).OK }) {
 			continue
 		}
@@ -129,18 +110,13 @@ func findVersions(s *detectorRun) {
 			"cancel), the cluster behaves like the older version, and new members can join only with that version.")
 		f.Members, f.Link = members, DowngradeGuide
 	}
-	s.found = append(s.found, VersionFindings(running, ClientAPI)...)
+	s.found = slices.Concat(s.found, skewFindings(running), unsupportedFindings(running), defectFindings(running))
 	findKubernetesSkew(s, running)
 }
 
 // downgradingMembers returns the members that report an enabled downgrade.
-func (e *Evidence) downgradingMembers() (members []string) {
-	for i := range e.Verdict.Members {
-		if m := &e.Verdict.Members[i]; m.Status != nil && cluster.IsTrue(m.Status.DowngradeEnabled) {
-			members = append(members, m.Label)
-		}
-	}
-	return members
+func (e *Evidence) downgradingMembers() []string {
+	return e.labels(func(m *cluster.Member) bool { return m.Status != nil && cluster.IsTrue(m.Status.DowngradeEnabled) })
 }
 
 // skewFindings returns a VersionSkew finding if the members run more than one release.
@@ -169,7 +145,7 @@ func skewFindings(all []releaseGroup) []Finding {
 // unsupportedFindings returns a finding for each minor version in use that no longer receives fixes.
 func unsupportedFindings(all []releaseGroup) (found []Finding) {
 	for i, g := range all {
-		switch ended := SupportEnded(g.release); {
+		switch ended := minorVersionOf(g.release).ended; {
 		case ended == "":
 		case i > 0 && all[i-1].release.Minor() == g.release.Minor():
 			found[len(found)-1].Members = append(found[len(found)-1].Members, g.members...)
@@ -254,15 +230,16 @@ func (e *Evidence) APIServers() []APIServers {
 	for i := range e.Verdict.Members {
 		m := &e.Verdict.Members[i]
 		for _, r := range e.Clients[m.ID] {
-			k, known := KubernetesForClient(r.Name).Get()
-			if !known || r.PerSecond < minAPIServerRate {
+			library, _ := cluster.ParseRelease(r.Name + ".0") // An unparsable version is not in the table.
+			minor := minorVersionOf(library)
+			if minor.kubernetes == "" || r.PerSecond < minAPIServerRate {
 				continue
 			}
 
 			at := slices.IndexFunc(all, func(s APIServers) bool { return s.Client == r.Name })
 			if at < 0 {
 				at = len(all)
-				all = append(all, APIServers{Client: r.Name, Kubernetes: k.Versions, etcd: k.Etcd})
+				all = append(all, APIServers{Client: r.Name, Kubernetes: minor.kubernetes, etcd: minor.version})
 			}
 			all[at].Members = append(all[at].Members, m.Label)
 		}
@@ -273,7 +250,7 @@ func (e *Evidence) APIServers() []APIServers {
 }
 
 // findKubernetesSkew reports version skew among the API servers, and etcd releases that are too old for them.
-func findKubernetesSkew(s *detectorRun, running []Running) {
+func findKubernetesSkew(s *detectorRun, running []releaseGroup) {
 	servers := s.APIServers()
 	if len(servers) > 1 {
 		var versions, members []string
@@ -294,7 +271,7 @@ func findKubernetesSkew(s *detectorRun, running []Running) {
 	}
 
 	var old []string
-	for _, g := range groupByRelease(running) {
+	for _, g := range running {
 		if g.release.Compare(MinForKubernetes) < 0 {
 			old = append(old, g.members...)
 		}
@@ -309,16 +286,16 @@ func findKubernetesSkew(s *detectorRun, running []Running) {
 // Upgrades returns the upgrade path from the oldest running release to the newest version. It returns nil
 // during a downgrade.
 func (e *Evidence) Upgrades() []Upgrade {
-	all, servers := groupByRelease(e.runningVersions()), e.APIServers()
+	all, servers := e.runningReleases(), e.APIServers()
 	if len(all) == 0 || len(e.downgradingMembers()) > 0 {
 		return nil
 	}
 
 	steps := UpgradesFrom(all[0].release)
 	for i, u := range steps {
-		if k, known := KubernetesForRelease(u.To).Get(); known && len(servers) > 0 && k.Etcd.Compare(servers[0].etcd) > 0 {
+		if minor := minorVersionOf(u.To); len(servers) > 0 && minor.version.Compare(servers[0].etcd) > 0 {
 			steps[i].Text = strings.TrimSpace(fmt.Sprintf("%s This version comes with Kubernetes %s; the API servers here are running %s.",
-				u.Text, k.Versions, servers[0].Kubernetes))
+				u.Text, minor.kubernetes, servers[0].Kubernetes))
 		}
 	}
 	return steps
