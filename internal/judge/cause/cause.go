@@ -58,10 +58,9 @@ func (v Verdict) Named() bool { return v.Findings[0].Kind != Unknown }
 // A pattern can be ruled out by another one that produces the same measurements. Two patterns cannot
 // rule each other out, because the compiler rejects initialisation cycles.
 type pattern struct {
-	kind          Kind
-	requires      condition   // the evidence that the pattern requires
-	unless        []condition // any of these rules the pattern out
-	fromLastRound bool        // based on the latest polling round; see Finding.OfRound
+	kind     Kind
+	requires condition   // the evidence that the pattern requires
+	unless   []condition // any of these rules the pattern out
 	// buildFinding builds the finding. The caller sets its kind.
 	buildFinding func(suspect) Finding
 }
@@ -110,7 +109,7 @@ func Find(e Evidence) []Finding {
 			}
 
 			f := g.buildFinding(s)
-			f.Kind, f.OfRound = g.kind, g.fromLastRound
+			f.Kind = g.kind
 			if !slices.ContainsFunc(found, f.sameCause) {
 				found = append(found, f)
 			}

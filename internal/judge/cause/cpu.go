@@ -40,7 +40,7 @@ var saturatedCPU = pattern{
 	requires: func(s suspect) bool {
 		return s.load.Cores.OK && s.load.CPU.Or(0) > saturatedCPUFraction*s.load.Cores.Or(0)
 	},
-	unless: []condition{underMaintenance, servesLargeReads, hasWriteFlood},
+	unless: []condition{underMaintenance, servesLargeReads, writeFlood.matches},
 	buildFinding: func(s suspect) Finding {
 		return s.finding(workFigures(s.Member), "Member %s has no CPU time to spare: it is keeping %.1f of its %.0f cores busy.",
 			s.Label, s.load.CPU.Or(0), s.load.Cores.Or(0))

@@ -90,11 +90,7 @@ var loadMetrics = []string{
 func KeepLoadMetrics(d cluster.Digest) cluster.Digest {
 	kept := cluster.Digest{At: d.At, Truncated: d.Truncated, OnlyHistogramsLost: d.OnlyHistogramsLost}
 	kept.Values = lists.Filter(d.Values, func(v cluster.DigestValue) bool { return slices.Contains(loadMetrics, v.Name) })
-	for _, h := range d.Histograms {
-		if slices.Contains(loadMetrics, h.Name) {
-			kept.Histograms = append(kept.Histograms, h)
-		}
-	}
+	kept.Histograms = lists.Filter(d.Histograms, func(h cluster.DigestHistogram) bool { return slices.Contains(loadMetrics, h.Name) })
 	return kept
 }
 

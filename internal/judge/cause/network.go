@@ -15,19 +15,18 @@ const slowRoundTripSeconds = 0.030
 
 // partitionedMember matches a member that is responding but has lost contact with the leader.
 var partitionedMember = pattern{
-	kind:          Network,
-	requires:      func(s suspect) bool { return s.Isolated },
-	unless:        []condition{mayHaveLocalProblem, noLeaderAnywhere},
-	fromLastRound: true,
+	kind:     Network,
+	requires: func(s suspect) bool { return s.Isolated },
+	unless:   []condition{mayHaveLocalProblem, noLeaderAnywhere},
 	buildFinding: func(s suspect) Finding {
 		labels := s.cluster.isolatedMembers()
-		var f Finding
-		f.Figures = lists.Map(labels, func(label string) string { return label + ": reports that it has no leader" })
+		figures := lists.Map(labels, func(label string) string { return label + ": reports that it has no leader" })
 
-		if len(labels) == 1 {
-			return s.finding(f.Figures, "Member %s is cut off from its peers: it is responding but has no leader.", s.Label)
+		f := s.finding(figures, "Member %s is cut off from its peers: it is responding but has no leader.", s.Label)
+		if len(labels) > 1 {
+			f.Member, f.Text = "", fmt.Sprintf("Members %s are cut off from their peers: they are responding but have no leader.", display.List(labels))
 		}
-		f.Text = fmt.Sprintf("Members %s are cut off from their peers: they are responding but have no leader.", display.List(labels))
+		f.OfRound = true
 		return f
 	},
 }
@@ -41,7 +40,7 @@ var distantQuorum = pattern{
 		distant := slices.DeleteFunc(slices.Clone(s.cluster.Members), func(m Member) bool { return m.peerDelay() < slowRoundTripSeconds })
 		return Finding{
 			Text:    fmt.Sprintf("The network between the members is slow: the leader, %s, needs at least %s to reach a quorum.", s.Label, display.Seconds(s.peerDelay())),
-			Figures: readFigures(distant...),
+			Figures: lists.Map(distant, readFigure),
 		}
 	},
 }
@@ -52,7 +51,7 @@ var distantFollower = pattern{
 	requires: func(s suspect) bool { return !s.Leader && waitsForPeers(s) },
 	unless:   []condition{hasLocalProblem, diskUnmeasured, raftMayBeBusy, readLatencyVaries, leaderWaitsToo},
 	buildFinding: func(s suspect) Finding {
-		return s.finding(readFigures(s.Member), "The network between member %s and the leader is slow: a round trip takes at least %s.",
+		return s.finding([]string{readFigure(s.Member)}, "The network between member %s and the leader is slow: a round trip takes at least %s.",
 			s.Label, display.Seconds(s.peerDelay()))
 	},
 }
@@ -68,7 +67,7 @@ var distantFromMonitor = pattern{
 	},
 	unless: []condition{hasLocalProblem},
 	buildFinding: func(s suspect) Finding {
-		f := s.finding(readFigures(s.Member), "The network between etcd-monitor and member %s is slow: every request takes at least %s.",
+		f := s.finding([]string{readFigure(s.Member)}, "The network between etcd-monitor and member %s is slow: every request takes at least %s.",
 			s.Label, display.Seconds(s.fastestRead()))
 		f.FromMonitor = true
 		return f
@@ -126,13 +125,8 @@ func writesAreQueuing(s suspect) bool {
 func noLeaderAnywhere(s suspect) bool { return !s.cluster.hasLeader() }
 
 // isolatedMembers returns the labels of the members that have no leader although their disk and process are healthy.
-func (e Evidence) isolatedMembers() (labels []string) {
-	for _, m := range e.Members {
-		if m.Isolated && !mayHaveLocalProblem(e.suspect(m)) {
-			labels = append(labels, m.Label)
-		}
-	}
-	return labels
+func (e Evidence) isolatedMembers() []string {
+	return e.labels(func(m Member) bool { return m.Isolated && !mayHaveLocalProblem(e.suspect(m)) })
 }
 
 func (e Evidence) hasLeader() bool {
@@ -182,14 +176,10 @@ func (e Evidence) voterCount() int {
 	return lists.Count(e.Members, func(m Member) bool { return !m.Learner })
 }
 
-func readFigures(members ...Member) []string {
-	var figures []string
-	for _, m := range members {
-		figure := m.formatFigure("the fastest serializable read took %s", display.Seconds(m.Serializable.Min))
-		if m.Linearizable.Count > 0 {
-			figure += ", the fastest linearizable one " + display.Seconds(m.Linearizable.Min)
-		}
-		figures = append(figures, figure)
+func readFigure(m Member) string {
+	figure := m.formatFigure("the fastest serializable read took %s", display.Seconds(m.Serializable.Min))
+	if m.Linearizable.Count > 0 {
+		figure += ", the fastest linearizable one " + display.Seconds(m.Linearizable.Min)
 	}
-	return figures
+	return figure
 }

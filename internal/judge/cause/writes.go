@@ -45,8 +45,6 @@ var writeFlood = pattern{
 	},
 }
 
-var hasWriteFlood = writeFlood.matches
-
 // hasHeavyRaftTraffic reports whether the raft traffic is very high, or is building up a long queue, as it can on a
 // small machine.
 func hasHeavyRaftTraffic(s suspect) bool {
@@ -61,10 +59,8 @@ func (e Evidence) hasLongQueue() bool { return e.queueWaitExceeds(10) }
 // queueWaitExceeds reports whether many writes are pending and wait for at least the given multiple of
 // slowestStep. The waiting time is the queue length divided by the commit rate.
 func (e Evidence) queueWaitExceeds(steps float64) bool {
-	pending, rate := 0.0, e.writeSource().load().Proposals.Or(0)
-	for _, m := range e.Members {
-		pending += m.load().Pending.Or(0)
-	}
+	pending := lists.Sum(e.Members, func(m Member) float64 { return m.load().Pending.Or(0) })
+	rate := e.writeSource().load().Proposals.Or(0)
 	return pending >= pendingProposalThreshold && rate >= highWriteRate/10 && pending/rate >= steps*e.slowestStep()
 }
 

@@ -3,6 +3,7 @@
 package space
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
@@ -120,13 +121,7 @@ func (s Survey) FilledBy(keys, bytes int64) cluster.Opt[bool] {
 
 // WithLargestQuota returns the database with the largest quota. s.Databases must not be empty.
 func (s Survey) WithLargestQuota() Database {
-	largest := s.Databases[0]
-	for _, d := range s.Databases {
-		if d.Quota > largest.Quota {
-			largest = d
-		}
-	}
-	return largest
+	return slices.MaxFunc(s.Databases, func(a, b Database) int { return cmp.Compare(a.Quota, b.Quota) })
 }
 
 // Cause is the reason why a database is full.
