@@ -42,6 +42,8 @@ type Finding struct {
 
 	// Detail is extra information that the check's steps need, such as the type of an alarm.
 	Detail string `json:"-"`
+	// LastLogged is the time of the latest line about a finding from a log. It is zero without timestamps.
+	LastLogged time.Time `json:"-"`
 	// Peers lists the peers to which connections are still failing at the end of a log. It maps each peer ID
 	// to the address or host name in the error, or to "" if the error contains neither.
 	Peers map[string]string `json:"-"`

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
@@ -79,11 +80,7 @@ func hintAtForcedStart(findings []Finding, v *cluster.Verdict) {
 // is still set, a start counts only if the removed members were running. Otherwise, it was a deliberate
 // recovery.
 func (l Logs) ForcedStarts(stillSet bool) Logs {
-	only := Logs{Members: l.Members}
-	for i, f := range l.Findings {
-		if f.ID == NewClusterForced && (f.Severity == cluster.Critical || stillSet && f.Severity == cluster.Warning) {
-			only.Findings, only.LastSeen = append(only.Findings, f), append(only.LastSeen, l.LastSeen[i])
-		}
-	}
-	return only
+	return Logs{Members: l.Members, Findings: lists.Filter(l.Findings, func(f Finding) bool {
+		return f.ID == NewClusterForced && (f.Severity == cluster.Critical || (stillSet && f.Severity == cluster.Warning))
+	})}
 }

@@ -14,8 +14,7 @@ import (
 
 // Logs holds the results of analysing the members' logs. Package logs produces it.
 type Logs struct {
-	Findings []Finding   // Finding.Member is a label from Members, or a peer's ID
-	LastSeen []time.Time // when each finding was last logged, or zero without timestamps
+	Findings []Finding // Finding.Member is a label from Members, or a peer's ID
 	Members  []LoggedMember
 	Voters   cluster.Opt[int] // the number of voting members
 	Notes    []string         // notes about input that could not be read
@@ -82,7 +81,7 @@ func (l Logs) WithOwn(own Logs, name string) Logs {
 	}
 
 	return Logs{
-		Findings: slices.Concat(l.Findings, findings), LastSeen: slices.Concat(l.LastSeen, own.LastSeen), Members: append(slices.Clip(l.Members), writer),
+		Findings: slices.Concat(l.Findings, findings), Members: append(slices.Clip(l.Members), writer),
 		Voters: cmp.Or(l.Voters, own.Voters), Notes: slices.Concat(l.Notes, own.Notes), Paths: l.Paths, Repeated: repeated,
 		Fatal: slices.Concat(l.Fatal, own.Fatal), MissesPeers: l.MissesPeers || own.MissesPeers,
 	}
@@ -150,7 +149,7 @@ const maxLogAge = 10 * time.Minute
 // and notes for the user.
 func (l Logs) Beside(e *Evidence) (findings []Finding, notes []string) {
 	v := &e.Verdict
-	for i, f := range l.Findings {
+	for _, f := range l.Findings {
 		if f.ID == AlarmActive && alarmIsActive(v, f.Detail) {
 			continue // The live findings already include this alarm.
 		}
@@ -162,8 +161,8 @@ func (l Logs) Beside(e *Evidence) (findings []Finding, notes []string) {
 		}
 
 		last := e.Now
-		if i < len(l.LastSeen) && !l.LastSeen[i].IsZero() && l.LastSeen[i].Before(last) {
-			last = l.LastSeen[i]
+		if !f.LastLogged.IsZero() && f.LastLogged.Before(last) {
+			last = f.LastLogged
 		}
 		m, foreign := l.liveMember(v, f.Member), l.loggedMember(f.Member).foreignTo(v) && f.ID != ClusterIDMismatch
 		if !f.hasEnded() && (foreign || e.showsResolved(f, m, last)) {

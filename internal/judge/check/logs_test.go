@@ -39,7 +39,8 @@ func TestLogFindingsAreMatchedToLiveMembers(t *testing.T) {
 	} {
 		f := Finding{ID: c.id, Severity: cluster.Critical, Source: Log, Member: "file"}
 		c.writer.Label = f.Member
-		l := Logs{Findings: []Finding{f}, LastSeen: []time.Time{now.Add(-c.age)}, Members: []LoggedMember{c.writer}}
+		f.LastLogged = now.Add(-c.age)
+		l := Logs{Findings: []Finding{f}, Members: []LoggedMember{c.writer}}
 
 		found, notes := l.Beside(e)
 		if len(found) != 1 || found[0].Member != c.member || found[0].hasEnded() != c.over || !strings.Contains(strings.Join(notes, " "), c.note) {

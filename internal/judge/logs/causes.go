@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// causeReason identifies the log pattern that indicates a cause. Several reasons can map to the same cause.Kind.
+// causeReason identifies the log pattern that indicates a cause. Several reasons can map to the same check.
 type causeReason int
 
 const (

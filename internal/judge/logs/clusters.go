@@ -12,7 +12,7 @@ import (
 
 // reportSeparateClusters returns a finding if the logs end in different clusters. Members that have each run alone
 // never contact each other, so none of them logs a mismatch.
-func (a *Analysis) reportSeparateClusters(urgent []Finding) []Finding {
+func (a *Analysis) reportSeparateClusters(urgent []check.Finding) []check.Finding {
 	members := lists.Filter(a.members.distinct(), func(m *member) bool { return m.clusterID != "" && !m.hasMixedLines })
 
 	var clusterIDs, figures []string
@@ -22,13 +22,11 @@ func (a *Analysis) reportSeparateClusters(urgent []Finding) []Finding {
 			continue
 		}
 
-		if !slices.Contains(clusterIDs, m.clusterID) {
-			clusterIDs = append(clusterIDs, m.clusterID)
-		}
+		clusterIDs = lists.AppendNew(clusterIDs, m.clusterID)
 		figures, last = append(figures, m.label+": cluster ID "+printable(m.clusterID)), laterTime(last, m.lastAt)
 	}
 
-	isReported := slices.ContainsFunc(urgent, func(f Finding) bool { return f.ID == check.ClusterIDMismatch })
+	isReported := slices.ContainsFunc(urgent, func(f check.Finding) bool { return f.ID == check.ClusterIDMismatch })
 	if len(clusterIDs) < 2 || isReported {
 		return nil
 	}
@@ -37,12 +35,11 @@ func (a *Analysis) reportSeparateClusters(urgent []Finding) []Finding {
 	f.Figures, f.Detail = figures, check.BetweenLogs
 	f.Text = fmt.Sprintf("The logs come from %d different clusters, which share no data. If these members should form one, "+
 		"some have data from elsewhere: etcd ignores --initial-cluster once a member has data.", len(clusterIDs))
-	return []Finding{f}
+	return []check.Finding{f}
 }
 
 // isFollowedBy reports whether other has taken the place of m, as after a restore, which changes all IDs.
 func (m *member) isFollowedBy(other *member) bool {
-	differ := func(a, b string) bool { return a != "" && b != "" && a != b }
 	if other == m || other.lastAt.Before(m.lastAt) || differ(m.name, other.name) || differ(m.source, other.source) {
 		return false
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -18,41 +19,41 @@ type Finding struct {
 	From time.Time    `json:"from,omitzero"`
 	To   time.Time    `json:"to,omitzero"`
 	Next display.Step `json:"next"` // the first step for this finding or for its cause
-
-	harmless       bool
-	noSlowRequests bool // the cause is unknown and no request was slow
 }
 
-func newFinding(id check.ID, severity cluster.Severity, from, to time.Time) Finding {
-	return Finding{ID: id, Severity: severity, Source: check.Log, Since: from, From: from, To: to}
+func newFinding(id check.ID, severity cluster.Severity, from, to time.Time) check.Finding {
+	return check.Finding{ID: id, Severity: severity, Source: check.Log, Since: from, LastLogged: to}
 }
 
 // findings returns all findings in the logs, the most harmful first.
-func (a *Analysis) findings() []Finding {
+func (a *Analysis) findings() []check.Finding {
 	if a.Process != nil {
 		return a.liveFindings()
 	}
 
 	urgent, minor := a.reportProblems()
-	named, unknown := a.reportCauses()
+	named, rest := a.reportCauses()
 	forced, forcedEarlier := a.reportForcedStarts()
 
-	explained := func(f Finding) bool { return a.explainedByCertificates(f) || explainedByStops(f, urgent) }
-	return slices.Concat(
-		urgent, forced, a.reportSeparateClusters(urgent), named, minor, slices.DeleteFunc(unknown, explained), forcedEarlier, a.reportClientErrors(),
-	)
+	var unknown []check.Finding
+	if rest != nil && !a.explainedByProblems(rest.symptoms.total(), urgent) {
+		unknown = append(unknown, a.findingForCause(rest))
+	}
+	return slices.Concat(urgent, forced, a.reportSeparateClusters(urgent), named, minor, unknown, forcedEarlier, a.reportClientErrors())
 }
 
-// explainedByStops reports whether the elections or waits in f can be explained by a member that had stopped.
-func explainedByStops(f Finding, urgent []Finding) bool {
-	return f.noSlowRequests && slices.ContainsFunc(urgent, func(stop Finding) bool {
-		return stop.ID.Has(check.StopsMember) && !f.From.Before(stop.From.Add(-time.Minute))
-	})
+// explainedByProblems reports whether the symptoms are only elections or waits, for which rejected certificates or a
+// member that had stopped can account.
+func (a *Analysis) explainedByProblems(s *symptoms, urgent []check.Finding) bool {
+	stoppedBefore := func(f check.Finding) bool {
+		return f.ID.Has(check.StopsMember) && !s.from.Before(f.Since.Add(-time.Minute))
+	}
+	return s.slowRequests.n == 0 && (a.explainedByCertificates(s) || slices.ContainsFunc(urgent, stoppedBefore))
 }
 
 // evidence returns the results in a form that package check can combine with evidence from other sources.
-func (a *Analysis) evidence(found []Finding) check.Logs {
-	l := check.Logs{Voters: a.members.voters(), Repeated: a.repeatedErrors(), Fatal: a.FatalLines(), MissesPeers: a.hasUnreachablePeers()}
+func (a *Analysis) evidence(found []check.Finding) check.Logs {
+	l := check.Logs{Findings: found, Voters: a.members.voters(), Repeated: a.repeatedErrors(), Fatal: a.FatalLines(), MissesPeers: a.hasUnreachablePeers()}
 	for _, m := range a.members.distinct() {
 		signal, signalledAt := a.lastSignal(m)
 		l.Paths = append(l.Paths, m.file, m.paths[0], m.paths[1])
@@ -61,32 +62,18 @@ func (a *Analysis) evidence(found []Finding) check.Logs {
 			PeerURLs: printable(m.peerURLs), LastLine: m.lastAt, Signal: signal, SignalledAt: signalledAt,
 		})
 	}
-	for _, f := range found {
-		l.Findings, l.LastSeen = append(l.Findings, f.Finding), append(l.LastSeen, f.To)
-	}
 	return l
 }
 
 // conclude returns the findings in verdict order with their steps, the remarks about the etcd versions, and
 // the overall plan.
-func conclude(found []Finding, l check.Logs, site platform.Site) (concluded []Finding, versions []check.Finding, plan []display.Step) {
-	all := slices.Concat(check.Conclude(l.Findings[:len(found)]), check.Conclude(check.LoggedVersionFindings(l.Members)))
+func conclude(found []check.Finding, l check.Logs, site platform.Site) (concluded []Finding, versions []check.Finding, plan []display.Step) {
+	all := slices.Concat(check.Conclude(found), check.Conclude(check.LoggedVersionFindings(l.Members)))
 	all = check.Advise(all, check.Situation{Logs: l, LogAlone: true, Config: config.Cluster{Site: site}})
 	faults, _ := check.SplitFaultsAndRemarks(all)
-	plan = check.Plan(faults)
 
-	concluded = []Finding{}
-	for _, c := range all[:len(found)] {
-		f := found[indexOf(found, c)]
-		f.Finding, f.Next = c, check.NextStep(c, all)
-		concluded = append(concluded, f)
-	}
-	return concluded, all[len(found):], plan
-}
-
-// indexOf returns the original index of a finding that check.Conclude has reordered.
-func indexOf(found []Finding, c check.Finding) int {
-	return slices.IndexFunc(found, func(f Finding) bool {
-		return f.ID == c.ID && f.Member == c.Member && f.Text == c.Text && f.Since.Equal(c.Since)
+	concluded = lists.MapNonNil(all[:len(found)], func(f check.Finding) Finding {
+		return Finding{Finding: f, From: f.Since, To: f.LastLogged, Next: check.NextStep(f, all)}
 	})
+	return concluded, all[len(found):], check.Plan(faults)
 }

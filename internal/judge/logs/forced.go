@@ -54,7 +54,7 @@ func (m *member) trackForcedStart(e *etcdlog.Entry) {
 
 // reportForcedStarts returns a finding for each start with --force-new-cluster. A finding is urgent if the
 // start removed members and none have been added since.
-func (a *Analysis) reportForcedStarts() (urgent, minor []Finding) {
+func (a *Analysis) reportForcedStarts() (urgent, minor []check.Finding) {
 	for _, writer := range a.members.all {
 		start, m := writer.forcedStart, writer.canonical()
 		if start == nil {

@@ -23,6 +23,15 @@ func printable(text string) string { return lineBreaks.Replace(textfile.Visible(
 
 func capitalised(text string) string { return strings.ToUpper(text[:1]) + text[1:] }
 
+// textList collects the notes or the parts of a sentence that apply.
+type textList []string
+
+func (l *textList) addIf(applies bool, text string) {
+	if applies {
+		*l = append(*l, text)
+	}
+}
+
 // describeWithMax formats the count and the longest duration, for example "3 syncs of up to 1.5 s".
 func (t tally) describeWithMax(noun string) string {
 	if t.longest == 0 {

@@ -94,7 +94,7 @@ func (ms *memberTracker) memberFor(e *etcdlog.Entry) *member {
 	gap := e.Time.Sub(m.lastAt)
 	m.mayHaveSwitched = m.mayHaveSwitched || beginsProcess(e) || e.Time.IsZero() || gap < -time.Second || gap > 30*time.Second
 
-	if name := nameAtStart(e); name != "" && m.name != "" && m.name != name {
+	if differ(nameAtStart(e), m.name) {
 		m = ms.create(string(source))
 		ms.assign(source, m)
 	}
@@ -125,10 +125,8 @@ func (ms *memberTracker) bySourceOrNew(source string) *member {
 		return ms.continued
 	}
 
-	for _, m := range ms.all {
-		if source != "" && m.source == source {
-			return m.canonical()
-		}
+	if m := lists.First(ms.all, func(m *member) bool { return m.source == source }); m != nil && source != "" {
+		return m.canonical()
 	}
 	return ms.create(source)
 }

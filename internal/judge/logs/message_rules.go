@@ -25,7 +25,7 @@ type messageRule struct {
 }
 
 // messageRules are tried in order, so the cause of an error is listed before the timeout that results from it.
-// Matching ignores case because clients reword etcd's errors.
+// Their phrases are in lower case, because clients reword etcd's errors.
 var messageRules = []messageRule{
 	{id: check.RevisionCompacted, harmless: true, phrases: []string{"required revision has been compacted"}},
 	{id: check.RevisionInFuture, phrases: []string{"required revision is a future revision"}},
@@ -49,26 +49,26 @@ var messageRules = []messageRule{
 	{id: check.LeaseNotFound, generic: true, phrases: []string{"lease not found"}}, // Vault has this error too.
 	{id: check.TokenExpired, phrases: []string{"invalid auth token", "revision of auth store is old", "deleted a simple token"}},
 	{
-		id: check.TokenExpired, phrases: []string{"failed to parse a JWT token"},
+		id: check.TokenExpired, phrases: []string{"failed to parse a jwt token"},
 		text: "A member rejected a token for the reason in that line: the token has expired, or the members differ in --auth-token or its keys.",
 	},
-	{id: check.GatewayRejectsCommonName, phrases: []string{"CommonName of client sending a request against gateway"}},
+	{id: check.GatewayRejectsCommonName, phrases: []string{"commonname of client sending a request against gateway"}},
 	{
 		id:      check.ClientLoginFailed,
-		phrases: []string{"user name is empty", "authentication failed, invalid user ID or password", "etcdserver: authentication failed"},
+		phrases: []string{"user name is empty", "authentication failed, invalid user id or password", "etcdserver: authentication failed"},
 	},
 	{id: check.ClientPermissionDenied, phrases: []string{"etcdserver: permission denied", "auth: permission denied"}},
 	{id: check.AuthNotEnabled, harmless: true, phrases: []string{"authentication is not enabled"}},
 	{id: check.ClientUsesLearner, phrases: []string{"rpc not supported for learner"}},
 	{id: check.LearnerNotPromoted, phrases: []string{"too many learner members", "can only promote a learner member"}},
 	{id: check.MemberChangeRejected, phrases: []string{"etcdserver: unhealthy cluster", "not enough started members"}},
-	{id: check.MemberExists, phrases: []string{"Peer URLs already exists", "member ID already exist"}},
+	{id: check.MemberExists, phrases: []string{"peer urls already exists", "member id already exist"}},
 	{id: check.MemberNotFound, phrases: []string{"etcdserver: member not found"}},
-	{id: check.MemberURLInvalid, phrases: []string{"member URLs are invalid"}},
+	{id: check.MemberURLInvalid, phrases: []string{"member urls are invalid"}},
 	{
 		id: check.ClusterIDMismatch, text: "A member has the data of another cluster, " +
 			"for example because only some members were restored or bootstrapped again.",
-		phrases: []string{"cluster ID mismatch"},
+		phrases: []string{"cluster id mismatch"},
 	},
 	{id: check.BadLeaderTransferee, phrases: []string{"bad leader transferee"}},
 	{id: check.VersionNotAgreed, phrases: []string{"etcdserver: not capable"}},
@@ -77,10 +77,10 @@ var messageRules = []messageRule{
 	{id: check.RootUserNeeded, phrases: []string{"invalid auth management"}},
 	{id: check.RequestCanceled, harmless: true, phrases: []string{"etcdserver: watch canceled", "etcdserver: request cancel"}},
 	{id: check.ServiceUnknown, phrases: []string{"unknown service etcdserverpb"}},
-	{id: check.PathNotFound, generic: true, phrases: []string{"404 page not found", "404 Not Found"}},
+	{id: check.PathNotFound, generic: true, phrases: []string{"404 page not found", "404 not found"}},
 	{id: check.ServerStopped, phrases: []string{"etcdserver: server stopped"}},
 
-	// These errors come from etcdutl snapshot restore. The "Error: " prefix distinguishes them from the same
+	// These errors come from etcdutl snapshot restore. The "error: " prefix distinguishes them from the same
 	// messages logged by a starting member.
 	{
 		id: check.RestoreBackupUnusable, phrases: []string{"snapshot missing hash"},
@@ -90,24 +90,15 @@ var messageRules = []messageRule{
 		id: check.RestoreBackupUnusable, phrases: []string{"expected sha256 ["},
 		text: "A restore failed because the backup is damaged: its content does not match its hash.",
 	},
-	{id: check.RestoreTargetExists, phrases: []string{"not empty or could not be read", `Error: data-dir "`, `Error: wal-dir "`}},
-	{
-		id: check.RestoreFlagsInvalid, phrases: []string{"Error: couldn't find local name"},
-		text: "A restore was refused because its --name is not in its --initial-cluster.",
-	},
+	{id: check.RestoreTargetExists, phrases: []string{"not empty or could not be read", `error: data-dir "`, `error: wal-dir "`}},
 	{
 		id: check.RestoreFlagsInvalid,
-		text: "A restore was refused because --initial-advertise-peer-urls differs from the member's entry in --initial-cluster, " +
-			"or a host name in either does not resolve.",
-		phrases: []string{"Error: --initial-cluster has", "Error: --initial-advertise-peer-urls has", "Error: failed to resolve http"},
-	},
-	{
-		id: check.RestoreFlagsInvalid, phrases: []string{"Error: initial cluster ", "Error: member exists with identical ID"},
-		text: "A restore was refused because its --initial-cluster does not give each member a peer URL of its own.",
-	},
-	{
-		id: check.RestoreFlagsInvalid, phrases: []string{"--mark-compacted required"},
-		text: "A restore was refused because --bump-revision and --mark-compacted must be used together.",
+		phrases: []string{
+			"error: couldn't find local name", "error: --initial-cluster has", "error: --initial-advertise-peer-urls has",
+			"error: failed to resolve http", "error: initial cluster ", "error: member exists with identical id",
+			"--mark-compacted required", `for "--bump-revision" flag`, "snapshot restore requires exactly one argument",
+			"flag needs an argument: --bump-revision", "flag needs an argument: --data-dir", "flag needs an argument: --initial-",
+		},
 	},
 	{
 		id: check.RestoreFlagsInvalid, phrases: []string{"unknown flag: --bump-revision", "unknown flag: --mark-compacted"},
@@ -118,37 +109,26 @@ var messageRules = []messageRule{
 		id:   check.RestoreFlagsInvalid,
 		text: "A flag for a restore was given to a command that does not restore. Since etcd 3.6, only etcdutl does, not etcdctl.",
 		phrases: []string{
-			"Error: unknown flag: --data-dir", "Error: unknown flag: --wal-dir", "Error: unknown flag: --initial-cluster",
-			"Error: unknown flag: --initial-advertise-peer-urls", "Error: unknown flag: --skip-hash-check",
+			"error: unknown flag: --data-dir", "error: unknown flag: --wal-dir", "error: unknown flag: --initial-cluster",
+			"error: unknown flag: --initial-advertise-peer-urls", "error: unknown flag: --skip-hash-check",
 		},
 	},
 	{
-		id: check.RestoreFlagsInvalid, phrases: []string{"Error: unknown flag: --endpoints", "Error: unknown flag: --cacert"},
+		id: check.RestoreFlagsInvalid, phrases: []string{"error: unknown flag: --endpoints", "error: unknown flag: --cacert"},
 		text: "A connection flag was given to a command that has none. etcdutl works on files, and takes no endpoints or certificates.",
 	},
 	{
-		id: check.RestoreFlagsInvalid, text: "A restore was refused because the value of a flag is missing or malformed.",
-		phrases: []string{
-			`for "--bump-revision" flag`, "flag needs an argument: --bump-revision", "flag needs an argument: --data-dir",
-			"flag needs an argument: --initial-",
-		},
-	},
-	{
-		id: check.RestoreFlagsInvalid, phrases: []string{"snapshot restore requires exactly one argument"},
-		text: "A restore was refused because it was given no backup, or more than one.",
-	},
-	{
 		id: check.MemberURLInvalid, generic: true, text: "A URL is malformed.",
-		phrases: []string{"URL address does not have the form", "URL scheme must be http", "URL must not contain a path", "first path segment in URL"},
+		phrases: []string{"url address does not have the form", "url scheme must be http", "url must not contain a path", "first path segment in url"},
 	},
 
-	{id: check.ClosedBeforeRequest, harmless: true, phrases: []string{"Server.Serve failed to create ServerTransport"}},
+	{id: check.ClosedBeforeRequest, harmless: true, phrases: []string{"server.serve failed to create servertransport"}},
 	{id: check.ServerNotInList, phrases: []string{"not a member of the etcd cluster"}},
-	{id: check.EndpointUnhealthy, phrases: []string{"Error: unhealthy cluster"}},
+	{id: check.EndpointUnhealthy, phrases: []string{"error: unhealthy cluster"}},
 	{id: check.StreamEnded, harmless: true, phrases: []string{"failed to receive watch request", "failed to receive lease keepalive request"}},
 	{id: check.HealthCheckNeedsCurl, phrases: []string{`"curl": executable file not found`, `\"curl\": executable file not found`}},
 	{id: check.CurlMissing, onlyWithoutEtcdLog: true, phrases: []string{"curl: not found"}},
-	{id: check.ClientRequestSlow, phrases: []string{"Slow etcd operation"}},
+	{id: check.ClientRequestSlow, phrases: []string{"slow etcd operation"}},
 	{ // Vault and DHCP clients also renew leases, so these phrases include the bracket that ends a klog header.
 		id: check.ControllerLostLease,
 		phrases: []string{
@@ -171,7 +151,7 @@ var messageRules = []messageRule{
 	{id: check.NoClientCertificate, phrases: []string{"didn't provide a certificate"}},
 	{
 		id: check.ClientTLSRejected, generic: true, text: "A certificate does not cover the address at which it was reached.",
-		phrases: []string{"doesn't contain any IP SANs", "x509: certificate is valid for", "x509: certificate is not valid for any names"},
+		phrases: []string{"doesn't contain any ip sans", "x509: certificate is valid for", "x509: certificate is not valid for any names"},
 	},
 	{
 		id: check.ClientTLSRejected, generic: true,
@@ -179,35 +159,35 @@ var messageRules = []messageRule{
 	},
 	{
 		id: check.TLSOnOneSide, generic: true,
-		phrases: []string{"does not look like a TLS handshake", "error reading server preface", "HTTP response to HTTPS client"},
+		phrases: []string{"does not look like a tls handshake", "error reading server preface", "http response to https client"},
 	},
-	{id: check.ConnectionRefused, generic: true, phrases: []string{"connection refused", "Connection refused"}},
+	{id: check.ConnectionRefused, generic: true, phrases: []string{"connection refused"}},
 	{id: check.AddressUnreachable, generic: true, phrases: []string{"no such host", "no route to host", "i/o timeout"}},
 	{
 		id: check.ClientGaveUp, generic: true,
 		phrases: []string{
-			"no healthy etcd endpoint", "No more machines in the cluster", "Etcd is not responding properly",
+			"no healthy etcd endpoint", "no more machines in the cluster", "etcd is not responding properly",
 			"all endpoints failed", "failed to get list of machines",
 		},
 	},
 	{id: check.CiliumCheckFailed, phrases: []string{"quorum check failed", "since last heartbeat update"}},
 	{id: check.TooManyPings, generic: true, phrases: []string{"too_many_pings"}},
-	{id: check.ClientDeadline, generic: true, phrases: []string{"context deadline exceeded", "DeadlineExceeded"}},
+	{id: check.ClientDeadline, generic: true, phrases: []string{"context deadline exceeded", "deadlineexceeded"}},
 	{id: check.ClientCanceled, generic: true, harmless: true, phrases: []string{"context canceled", "client connection is closing"}},
 	{id: check.ConnectionClosed, generic: true, phrases: []string{"transport is closing", "connection reset by peer", "error reading from server"}},
 
 	{id: check.WALStillNeeded, harmless: true, phrases: []string{"failed to lock file"}},
 	{id: check.StorageVersionPending, harmless: true, phrases: []string{"failed to update storage version"}},
 	{id: check.SimpleTokens, harmless: true, phrases: []string{"simple token is not cryptographically signed"}},
-	{id: check.SharedPort, harmless: true, phrases: []string{"Running http and grpc server on single port"}},
+	{id: check.SharedPort, harmless: true, phrases: []string{"running http and grpc server on single port"}},
 	{id: check.DefaultDataDir, harmless: true, mayHideData: true, phrases: []string{"no data-dir provided", "'data-dir' was empty"}},
 	{id: check.ConfigFileOverrides, harmless: true, mayHideData: true, phrases: []string{"environment variables will be ignored"}},
-	{id: check.KineInUse, onlyWithoutEtcdLog: true, phrases: []string{"Kine available", "Configuring sqlite3"}},
+	{id: check.KineInUse, onlyWithoutEtcdLog: true, phrases: []string{"kine available", "configuring sqlite3"}},
 	{id: check.CertificatePathMissing, generic: true, phrases: []string{".crt: no such file", ".key: no such file", ".pem: no such file"}},
 	{id: check.DefaultName, harmless: true, mayHideData: true, phrases: []string{"use default name"}},
 	{id: check.DataDirOpen, harmless: true, phrases: []string{"recommended permission is"}},
 	{id: check.SlowLine, standaloneOnly: true, phrases: []string{"apply request took too long", "slow fdatasync"}},
-	{id: check.RequestRejected, phrases: []string{"desc = etcdserver: ", "Error: etcdserver: ", `"etcdserver: `, "'etcdserver: "}},
+	{id: check.RequestRejected, phrases: []string{"desc = etcdserver: ", "error: etcdserver: ", `"etcdserver: `, "'etcdserver: "}},
 }
 
 // These rules cannot be recognised from a phrase alone.

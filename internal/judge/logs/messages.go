@@ -66,34 +66,29 @@ func containsAny(text []byte, phrases ...string) bool {
 // containsPhrase is like containsAny for text in lower case, but a phrase of several words must not begin inside a
 // word, as "lease not found" does in "release not found".
 func containsPhrase(text []byte, phrases []string) bool {
-	isLetter := func(b byte) bool { return 'a' <= b && b <= 'z' }
 	return slices.ContainsFunc(phrases, func(phrase string) bool {
-		for from := 0; ; from++ {
-			i := bytes.Index(text[from:], []byte(phrase))
-			if i < 0 {
-				return false
-			}
-
-			from += i
-			followsEscape := from > 1 && text[from-2] == '\\' // such as \n in a quoted error
-			insideWord := from > 0 && isLetter(text[from-1]) && isLetter(phrase[0]) && !followsEscape
-			if !insideWord || !strings.Contains(phrase, " ") {
-				return true
-			}
-		}
+		return occursWhere(text, phrase, func(start int) bool {
+			followsEscape := start > 1 && text[start-2] == '\\' // such as \n in a quoted error
+			insideWord := start > 0 && isLetter(text[start-1]) && isLetter(phrase[0]) && !followsEscape
+			return !insideWord || !strings.Contains(phrase, " ")
+		})
 	})
 }
 
-// lowerPhrases holds the phrases of each rule in lower case.
-var lowerPhrases = func() [][]string {
-	all := make([][]string, len(messageRules))
-	for i, m := range messageRules {
-		for _, phrase := range m.phrases {
-			all[i] = append(all[i], strings.ToLower(phrase))
+// occursWhere reports whether text contains part at an offset that fits.
+func occursWhere(text []byte, part string, fits func(start int) bool) bool {
+	for start := 0; ; start++ {
+		i := bytes.Index(text[start:], []byte(part))
+		if i < 0 {
+			return false
+		}
+		if start += i; fits(start) {
+			return true
 		}
 	}
-	return all
-}()
+}
+
+func isLetter(lower byte) bool { return 'a' <= lower && lower <= 'z' }
 
 func matchRule(text []byte, aboutEtcd bool) *messageRule {
 	if bytes.HasPrefix(text, []byte("rejected connection")) && containsAny(text, ": EOF", "connection reset by peer") {
@@ -106,7 +101,7 @@ func matchRule(text []byte, aboutEtcd bool) *messageRule {
 
 	text = bytes.ToLower(text)
 	for i := range messageRules {
-		if m := &messageRules[i]; (aboutEtcd || !m.generic) && containsPhrase(text, lowerPhrases[i]) {
+		if m := &messageRules[i]; (aboutEtcd || !m.generic) && containsPhrase(text, m.phrases) {
 			return m
 		}
 	}
@@ -179,17 +174,17 @@ func (m *messageRule) explanation() string {
 }
 
 // finding returns the finding for the counted lines, which must match a rule.
-func (r *repeatedLine) finding() Finding {
+func (r *repeatedLine) finding() check.Finding {
 	m := r.rule
 	f := newFinding(m.id, cluster.Warning, time.Time{}, r.last)
-	f.Text, f.Detail, f.Figures, f.harmless = m.explanation(), m.detail, r.figures(), m.harmless
+	f.Text, f.Detail, f.Figures = m.explanation(), m.detail, r.figures()
 	if m.harmless {
 		f.Severity = cluster.Info
 	}
 	return f
 }
 
-func (a *Analysis) reportClientErrors() (all []Finding) {
+func (a *Analysis) reportClientErrors() (all []check.Finding) {
 	hasLog := slices.ContainsFunc(a.inputs, func(in Input) bool { return in.Lines.Etcd > 0 })
 	for _, r := range sortByImportance(a.clientErrors) {
 		if !hasLog || !r.rule.onlyWithoutEtcdLog {
@@ -237,7 +232,7 @@ func (a *Analysis) addWarning(e *etcdlog.Entry, text []byte) {
 
 // knownWarnings returns findings for the warnings that have a catalogue entry. They match no problem type, so
 // they are normally only informational.
-func (a *Analysis) knownWarnings() (all []Finding) {
+func (a *Analysis) knownWarnings() (all []check.Finding) {
 	for _, r := range sortByImportance(a.warnings) {
 		if r.rule == nil {
 			continue
@@ -248,7 +243,7 @@ func (a *Analysis) knownWarnings() (all []Finding) {
 		if a.Process == nil {
 			f.Severity = cluster.Info
 			all = append(all, f)
-		} else if r.caller.IsValid() && !f.harmless && r.count > maxStrayRejections && a.isOngoing(r.recurrence) {
+		} else if r.caller.IsValid() && !r.rule.harmless && r.count > maxStrayRejections && a.isOngoing(r.recurrence) {
 			f.Text = "Member " + a.Process.Name + " keeps rejecting connections from a client at " + r.caller.String() + "."
 			f.Detail = check.OfClients
 			all = append(all, f)
@@ -264,7 +259,7 @@ func (a *Analysis) reportWarnings(l check.Logs) (shown []Warning, open int64) {
 	for i, r := range sortByImportance(a.warnings) {
 		w := Warning{Text: printable(r.quote), Count: r.count}
 		if m := r.rule; m != nil {
-			advised := check.Advise([]check.Finding{r.finding().Finding}, check.Situation{Logs: l, LogAlone: true})
+			advised := check.Advise([]check.Finding{r.finding()}, check.Situation{Logs: l, LogAlone: true})
 			next := check.NextStep(advised[0], advised)
 			w.ID, w.Meaning, w.Harmless = m.id, m.explanation()+" Next: "+next.String(), m.harmless && !m.mayHideData
 		}

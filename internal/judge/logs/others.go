@@ -168,20 +168,9 @@ func matchGenericRule(message []byte) *messageRule {
 // setting or file name.
 func hasWord(text []byte, words ...string) bool {
 	joins := func(i int, marks string) bool {
-		return i >= 0 && i < len(text) && ('a' <= text[i] && text[i] <= 'z' || strings.IndexByte(marks, text[i]) >= 0)
+		return i >= 0 && i < len(text) && (isLetter(text[i]) || strings.IndexByte(marks, text[i]) >= 0)
 	}
-	for _, word := range words {
-		for from := 0; ; {
-			i := bytes.Index(text[from:], []byte(word))
-			if i < 0 {
-				break
-			}
-			before := from + i - 1
-			from += i + len(word)
-			if !joins(before, "-_./") && !joins(from, "-_=/") {
-				return true
-			}
-		}
-	}
-	return false
+	return slices.ContainsFunc(words, func(word string) bool {
+		return occursWhere(text, word, func(start int) bool { return !joins(start-1, "-_./") && !joins(start+len(word), "-_=/") })
+	})
 }

@@ -169,3 +169,13 @@ func TestPhraseDoesNotBeginInsideAWord(t *testing.T) {
 		}
 	}
 }
+
+func TestPhrasesAreInLowerCase(t *testing.T) {
+	for _, rule := range messageRules {
+		for _, phrase := range rule.phrases {
+			if phrase != strings.ToLower(phrase) {
+				t.Errorf("%q can never match", phrase)
+			}
+		}
+	}
+}

@@ -123,7 +123,7 @@ func (a *Analysis) hasRecoveredFrom(p *problem) bool {
 
 // liveProblemFinding returns the finding for a problem, given the current state of the Process. shown is false if the
 // problem is not worth reporting.
-func (a *Analysis) liveProblemFinding(p *problem, all []*problem) (f Finding, shown bool) {
+func (a *Analysis) liveProblemFinding(p *problem, all []*problem) (f check.Finding, shown bool) {
 	ends, ofClients := p.fatal || p.typ.effect == effectStops, p.typ.handshake && p.peerLines == 0 && !p.fatal
 	ours := ofClients && a.Process.mayBeUs(p.caller)
 	if ours {
@@ -163,11 +163,11 @@ func (a *Analysis) liveProblemFinding(p *problem, all []*problem) (f Finding, sh
 
 // liveCauses marks the causes that have ended. It drops unknown causes, because live measurements decide
 // whether the cluster is slow. It also drops a down peer that has come back, because that was only a restart.
-func (a *Analysis) liveCauses(named []Finding) (now []Finding) {
+func (a *Analysis) liveCauses(named []check.Finding) (now []check.Finding) {
 	for _, f := range named {
-		over := a.Process.Healthy || !a.isOngoing(recurrence{last: f.To, interval: proberInterval})
+		over := a.Process.Healthy || !a.isOngoing(recurrence{last: f.LastLogged, interval: proberInterval})
 		if over {
-			f.Severity, f.Ended = cluster.Info, f.To
+			f.Severity, f.Ended = cluster.Info, f.LastLogged
 		}
 		if f.ID != check.CauseUnknown && (f.ID != check.PeerDown || !over) {
 			now = append(now, f)
@@ -177,7 +177,7 @@ func (a *Analysis) liveCauses(named []Finding) (now []Finding) {
 }
 
 // liveFindings returns the findings for the log of a running Process.
-func (a *Analysis) liveFindings() []Finding {
+func (a *Analysis) liveFindings() []check.Finding {
 	urgent, minor := a.reportProblems()
 	named, _ := a.reportCauses()
 	if a.Process.Serves { // Skip other programs' lines, which lack timestamps, and forced starts, which the settings checks cover.

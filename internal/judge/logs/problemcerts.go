@@ -57,9 +57,9 @@ func (p *problem) peersConnectedSince() bool {
 	return p.peerLines == p.count && p.member.peerReachedAt.after(p.last)
 }
 
-// explainedByCertificates reports whether f describes unexplained elections or waits that occurred entirely
-// while members were rejecting each other's certificates.
-func (a *Analysis) explainedByCertificates(f Finding) bool {
+// explainedByCertificates reports whether the symptoms occurred entirely while members
+// were rejecting each other's certificates.
+func (a *Analysis) explainedByCertificates(s *symptoms) bool {
 	const margin = 15 * time.Second
 
 	var from, to time.Time
@@ -68,7 +68,7 @@ func (a *Analysis) explainedByCertificates(f Finding) bool {
 			from, to = earlierTime(from, p.from), laterTime(to, p.last.at)
 		}
 	}
-	return f.noSlowRequests && !to.IsZero() && f.From.After(from.Add(-margin)) && f.To.Before(to.Add(margin))
+	return !to.IsZero() && s.from.After(from.Add(-margin)) && s.to.Before(to.Add(margin))
 }
 
 var (
@@ -116,8 +116,8 @@ func (p *problem) addHolder(e *etcdlog.Entry, text []byte, ofPeers bool) {
 		return
 	}
 
-	if len(p.holders) < maxHolders && !slices.Contains(p.holders, h) {
-		p.holders = append(p.holders, h)
+	if len(p.holders) < maxHolders {
+		p.holders = lists.AppendNew(p.holders, h)
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 
 // reportProblems returns the findings for the logged problems. Urgent ones are listed before the causes of
 // slowness, and minor ones after them.
-func (a *Analysis) reportProblems() (urgent, minor []Finding) {
+func (a *Analysis) reportProblems() (urgent, minor []check.Finding) {
 	all := slices.SortedFunc(maps.Values(a.problems), func(p, q *problem) int {
 		return cmp.Or(cmp.Compare(p.rank(), q.rank()), q.last.at.Compare(p.last.at), cmp.Compare(p.last.sequence, q.last.sequence))
 	})
@@ -53,7 +53,7 @@ func (a *Analysis) reportProblems() (urgent, minor []Finding) {
 	return urgent, minor
 }
 
-func (p *problem) finding(all []*problem) Finding {
+func (p *problem) finding(all []*problem) check.Finding {
 	m, t := p.member.canonical(), p.typ
 	f := newFinding(t.id, cluster.Critical, p.from, p.last.at)
 	f.Member, f.Detail = m.identity(), t.detail

@@ -123,7 +123,7 @@ func (a *Analysis) Report() (Report, error) {
 	r.Findings, r.Versions = r.Findings[:min(len(found), maxShownFindings)], append([]check.Finding{}, r.Versions...)
 
 	r.Timeline = a.reportTimeline()
-	r.Notes = slices.Concat([]string{}, a.notesOnInput(), a.members.notesOnIdentity(), a.notes(r, len(found)))
+	r.Notes = append([]string{}, slices.Concat(a.notesOnInput(), a.members.notesOnIdentity(), a.notes(r, len(found)))...)
 	a.summarize(&r)
 
 	r.Evidence.Notes = a.notesOnInput()
@@ -156,7 +156,7 @@ func (a *Analysis) summarize(r *Report) {
 	}
 
 	// Harmless client errors sort last, so if one comes first, there is no other kind of finding.
-	harmless := len(r.Findings) > 0 && r.Findings[0].harmless
+	harmless := len(r.Findings) > 0 && isHarmless(r.Findings[0].Finding)
 	if len(r.Findings) > 0 && (!harmless || lines.Etcd == 0) {
 		r.Summary = r.Findings[0].Text
 	}
@@ -173,6 +173,11 @@ func (a *Analysis) summarize(r *Report) {
 	if r.Unread != "" && len(r.Findings) == 0 {
 		r.Summary = r.Unread
 	}
+}
+
+func isHarmless(f check.Finding) bool {
+	subject := f.ID.Check().Subject
+	return f.Severity == cluster.Info && (subject == check.ClientErrors || subject == check.Notices)
 }
 
 // maxPastedLines is the maximum number of unrecognised lines, such as a stack trace, expected around a pasted
@@ -285,49 +290,37 @@ func (a *Analysis) reportGroups(worked bool) []Requests {
 }
 
 // notesOnInput describes input that could not be read or could not be attributed to a member.
-func (a *Analysis) notesOnInput() (notes []string) {
-	add := func(when bool, text string) {
-		if when {
-			notes = append(notes, text)
-		}
-	}
-
+func (a *Analysis) notesOnInput() (notes textList) {
 	for _, in := range a.inputs {
-		add(in.Error != "", fmt.Sprintf("%s could not be read to the end: %s.", in.Name, in.Error))
-		add(in.Lines.Etcd == 0, in.Name+" is not etcd's own log, so it does not show the state of the members.")
-		add(in.Lines.Exported > 0, "No host or pod was found in the labels of "+in.Name+", so members may be mixed up. Export one file for each member.")
+		notes.addIf(in.Error != "", fmt.Sprintf("%s could not be read to the end: %s.", in.Name, in.Error))
+		notes.addIf(in.Lines.Etcd == 0, in.Name+" is not etcd's own log, so it does not show the state of the members.")
+		notes.addIf(in.Lines.Exported > 0, "No host or pod was found in the labels of "+in.Name+", so members may be mixed up. Export one file for each member.")
 	}
-	add(slices.ContainsFunc(a.members.all, func(m *member) bool { return m.hasMixedLines }),
+	notes.addIf(slices.ContainsFunc(a.members.all, func(m *member) bool { return m.hasMixedLines }),
 		"Lines from several members are mixed, with no host or pod to distinguish them, so no member is named. Give each member its own file.")
-	add(a.members.hitMemberLimit, fmt.Sprintf("Only %d members are tracked separately; lines from any others are attributed to the last one.",
+	notes.addIf(a.members.hitMemberLimit, fmt.Sprintf("Only %d members are tracked separately; lines from any others are attributed to the last one.",
 		maxMembers))
 	return notes
 }
 
 // notes describes the limitations of the report, such as omitted findings and log sampling.
-func (a *Analysis) notes(r Report, findings int) (notes []string) {
-	add := func(when bool, text string) {
-		if when {
-			notes = append(notes, text)
-		}
-	}
-
-	add(findings > len(r.Findings), display.Count(int64(findings-len(r.Findings)), "less important finding")+" had to be omitted.")
-	add(a.timeline.dropped > 0, display.Count(a.timeline.dropped, "event")+" had to be omitted from the timeline.")
-	add(a.periods.width > maxEpisodePeriods*initialPeriodWidth,
+func (a *Analysis) notes(r Report, findings int) (notes textList) {
+	notes.addIf(findings > len(r.Findings), display.Count(int64(findings-len(r.Findings)), "less important finding")+" had to be omitted.")
+	notes.addIf(a.timeline.dropped > 0, display.Count(a.timeline.dropped, "event")+" had to be omitted from the timeline.")
+	notes.addIf(a.periods.width > maxEpisodePeriods*initialPeriodWidth,
 		fmt.Sprintf("The log is so long that it was analysed in periods of %s. A shorter excerpt gives a more precise result.",
 			time.Duration(a.periods.width)*time.Second))
-	add(r.lines().WithoutZone > 0, "Some timestamps in the log have no time zone. They are shown unchanged and merged as if they were UTC.")
+	notes.addIf(r.lines().WithoutZone > 0, "Some timestamps in the log have no time zone. They are shown unchanged and merged as if they were UTC.")
 
 	hasRequests := len(r.Expensive)+len(r.Victims) > 0
 	hasCallers := slices.ContainsFunc(slices.Concat(r.Expensive, r.Victims), func(g Requests) bool { return len(g.Callers) > 0 })
-	add(a.sampled, "etcd has sampled this log: after 100 identical messages in a second, it writes only every hundredth. The counts are too low.")
-	add(hasRequests && !a.sampled,
+	notes.addIf(a.sampled, "etcd has sampled this log: after 100 identical messages in a second, it writes only every hundredth. The counts are too low.")
+	notes.addIf(hasRequests && !a.sampled,
 		"etcd logs only requests that take longer than 100 ms, and samples frequent messages, so the counts are lower bounds.")
-	add(hasCallers, "Callers are logged for requests that take 300 ms or longer. "+
+	notes.addIf(hasCallers, "Callers are logged for requests that take 300 ms or longer. "+
 		"On Kubernetes, the callers are the API servers, whose audit log identifies the client. For HTTP clients, the caller is etcd itself.")
 
 	streams := a.hasV37Traces || slices.ContainsFunc(r.Members, func(m Member) bool { return cluster.VersionAtLeast(m.Version, 3, 7, 0) })
-	add(streams, "etcd 3.7 does not log RangeStream, which Kubernetes 1.37 and later use for lists, so large reads may be missing here.")
+	notes.addIf(streams, "etcd 3.7 does not log RangeStream, which Kubernetes 1.37 and later use for lists, so large reads may be missing here.")
 	return notes
 }

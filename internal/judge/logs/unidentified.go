@@ -33,9 +33,11 @@ func (ms *memberTracker) mergeUnidentified() {
 	}
 }
 
+// differ reports whether two values are both known, and are not the same.
+func differ(a, b string) bool { return a != "" && b != "" && a != b }
+
 // isSameMemberAs reports whether there is evidence that two logs come from the same member, and none to the contrary.
 func (m *member) isSameMemberAs(other *member) bool {
-	differ := func(a, b string) bool { return a != "" && b != "" && a != b }
 	switch {
 	case differ(m.name, other.name), differ(m.source, other.source), differ(m.clusterID, other.clusterID):
 		return false
@@ -75,7 +77,7 @@ func (m *member) merge(other *member) {
 
 // notesOnIdentity returns a note about logs that are identified only by file name and so may come from the
 // same member.
-func (ms *memberTracker) notesOnIdentity() []string {
+func (ms *memberTracker) notesOnIdentity() (notes textList) {
 	distinct := ms.distinct()
 	var labels []string
 	for _, m := range distinct {
@@ -84,8 +86,7 @@ func (ms *memberTracker) notesOnIdentity() []string {
 		}
 	}
 
-	if len(labels) == 0 || len(distinct) == 1 {
-		return nil
-	}
-	return []string{"No member ID or name was found in " + display.List(labels) + ", so several of the logs may be from the same member."}
+	notes.addIf(len(labels) > 0 && len(distinct) > 1,
+		"No member ID or name was found in "+display.List(labels)+", so several of the logs may be from the same member.")
+	return notes
 }

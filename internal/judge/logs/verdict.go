@@ -13,7 +13,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/judge/cause"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 )
 
@@ -28,10 +27,9 @@ type causeEvidence struct {
 	writes, bytes float64 // writes and bytes per second in the episode with the highest write rate
 }
 
-// reportCauses analyses each episode and returns the causes, the most harmful first. Unexplained episodes get
-// a finding too. It is returned in unknown, or at the start of named if those episodes did far more harm than
-// any known cause.
-func (a *Analysis) reportCauses() (named, unknown []Finding) {
+// reportCauses analyses each episode and returns the causes, the most harmful first. The episodes without a cause
+// are returned in rest, unless they did far more harm than any known cause and so lead the findings.
+func (a *Analysis) reportCauses() (named []check.Finding, rest *causeEvidence) {
 	bySuspect := map[suspect]*causeEvidence{}
 	for ep := range a.periods.episodes {
 		total := ep.total()
@@ -58,14 +56,11 @@ func (a *Analysis) reportCauses() (named, unknown []Finding) {
 		}
 	}
 
-	rest := bySuspect[suspect{reason: unexplained}]
-	switch {
-	case rest == nil:
-		return named, nil
-	case len(all) > 1 && rest.weight > 10*all[1].weight && all[0] == rest:
+	rest = bySuspect[suspect{reason: unexplained}]
+	if len(all) > 1 && all[0] == rest && rest.weight > 10*all[1].weight {
 		return slices.Insert(named, 0, a.findingForCause(rest)), nil
 	}
-	return named, []Finding{a.findingForCause(rest)}
+	return named, rest
 }
 
 func (e *causeEvidence) add(ep episode, total *symptoms) {
@@ -88,12 +83,12 @@ func (e *causeEvidence) label() string {
 }
 
 // findingForCause converts the evidence for a cause into a finding.
-func (a *Analysis) findingForCause(e *causeEvidence) Finding {
+func (a *Analysis) findingForCause(e *causeEvidence) check.Finding {
 	total := e.symptoms.total()
-	var f Finding
+	var f check.Finding
 	if e.member != nil {
-		kind, text := describeOnMember(e.reason, e.member.nounPhrase(), e.symptoms[e.member])
-		f = causeFinding(kind, text, total)
+		id, text := describeOnMember(e.reason, e.member.nounPhrase(), e.symptoms[e.member])
+		f = causeFinding(id, text, total)
 		f.Member = e.member.identity()
 	} else {
 		f = a.describeOnCluster(e, total)
@@ -116,43 +111,43 @@ func (a *Analysis) findingForCause(e *causeEvidence) Finding {
 	return f
 }
 
-func causeFinding(kind cause.Kind, text string, total *symptoms) Finding {
-	f := newFinding(check.IDForCause(kind), cluster.Warning, total.from, total.to)
+func causeFinding(id check.ID, text string, total *symptoms) check.Finding {
+	f := newFinding(id, cluster.Warning, total.from, total.to)
 	f.Text = text
 	return f
 }
 
-func describeOnMember(r causeReason, member string, s *symptoms) (kind cause.Kind, text string) {
+func describeOnMember(r causeReason, member string, s *symptoms) (id check.ID, text string) {
 	switch r {
 	case byDefragmentation:
-		return cause.Maintenance, fmt.Sprintf("A defragmentation blocked %s: %s.", member, s.defrags.describeWithMax("run"))
+		return check.Maintenance, fmt.Sprintf("A defragmentation blocked %s: %s.", member, s.defrags.describeWithMax("run"))
 	case byCompaction:
-		return cause.Maintenance, fmt.Sprintf("A long compaction probably held up %s: %s.", member, s.compactions.describeWithMax("run"))
+		return check.Maintenance, fmt.Sprintf("A long compaction probably held up %s: %s.", member, s.compactions.describeWithMax("run"))
 	case bySlowSyncs:
-		return cause.Disk, fmt.Sprintf("The disk of %s stalled: %s.", member, s.syncs.describeWithMax("fdatasync call"))
+		return check.SlowDisk, fmt.Sprintf("The disk of %s stalled: %s.", member, s.syncs.describeWithMax("fdatasync call"))
 	case bySlowCommits:
-		return cause.Disk, fmt.Sprintf("The disk of %s is probably slow: %s waited for database commits, up to %s.",
+		return check.SlowDisk, fmt.Sprintf("The disk of %s is probably slow: %s waited for database commits, up to %s.",
 			member, display.Count(s.slowApplies.n+s.storeWaits.n, "small request"), display.Seconds(max(s.slowApplies.longest, s.storeWaits.longest).Seconds()))
 	case byLargeReads:
-		return cause.LargeReads, fmt.Sprintf("Large reads of %s kept %s busy: %s.", printable(s.largeReads.dominantGroup), member, s.largeReads.describe("read"))
+		return check.LargeReads, fmt.Sprintf("Large reads of %s kept %s busy: %s.", printable(s.largeReads.dominantGroup), member, s.largeReads.describe("read"))
 	case byLargeWrites:
-		return cause.Writes, fmt.Sprintf("Large writes or deletions in %s kept %s busy: %s.",
+		return check.WriteFlood, fmt.Sprintf("Large writes or deletions in %s kept %s busy: %s.",
 			printable(s.bigWrites.dominantGroup), member, s.bigWrites.describe("request"))
 	default:
-		return cause.CPU, fmt.Sprintf("The process of %s probably got too little CPU time: %s lost up to %s in steps that need only the CPU.",
+		return check.ShortOfCPU, fmt.Sprintf("The process of %s probably got too little CPU time: %s lost up to %s in steps that need only the CPU.",
 			member, display.Count(s.cpuWaits.n, "small request"), display.Seconds(s.cpuWaits.longest.Seconds()))
 	}
 }
 
-func (a *Analysis) describeOnCluster(e *causeEvidence, total *symptoms) Finding {
+func (a *Analysis) describeOnCluster(e *causeEvidence, total *symptoms) check.Finding {
 	switch e.reason {
 	case byFlood:
-		return causeFinding(cause.Writes, fmt.Sprintf("A flood of writes, mostly to %s, overloaded the cluster: "+
+		return causeFinding(check.WriteFlood, fmt.Sprintf("A flood of writes, mostly to %s, overloaded the cluster: "+
 			"%s per second, about %s per second.",
 			printable(total.writes.dominantGroup), display.Count(int64(e.writes), "write"), display.Bytes(e.bytes)), total)
 
 	case byRoundTrips:
-		return causeFinding(cause.Network, "The network between the members is probably slow: "+
+		return causeFinding(check.SlowNetwork, "The network between the members is probably slow: "+
 			"the only symptom was constant waiting, and writes took twice as long through followers as through the leader.", total)
 
 	case byTimeouts:
@@ -163,8 +158,8 @@ func (a *Analysis) describeOnCluster(e *causeEvidence, total *symptoms) Finding 
 			detail, text = check.NameUnresolved, "The name of %s did not resolve. Its pod or host was gone, or DNS failed: %s."
 		}
 
-		f := causeFinding(cause.Network, fmt.Sprintf(text, peerNounPhrase(a.members.peerLabel(total.timeouts.peer)), printable(total.timeouts.text)), total)
-		f.To, f.Detail = total.timeouts.last, detail
+		f := causeFinding(check.SlowNetwork, fmt.Sprintf(text, peerNounPhrase(a.members.peerLabel(total.timeouts.peer)), printable(total.timeouts.text)), total)
+		f.LastLogged, f.Detail = total.timeouts.last, detail
 		f.Peers = a.failingPeers(byTimeouts)
 		if len(f.Peers) > 1 {
 			f.Text += fmt.Sprintf(" In all, %d peers are affected.", len(f.Peers))
@@ -180,9 +175,7 @@ func (a *Analysis) describeOnCluster(e *causeEvidence, total *symptoms) Finding 
 		return f
 
 	default:
-		f := causeFinding(cause.Unknown, a.describeUnknown(e, total), total)
-		f.noSlowRequests = total.slowRequests.n == 0
-		return f
+		return causeFinding(check.CauseUnknown, a.describeUnknown(e, total), total)
 	}
 }
 
@@ -243,28 +236,20 @@ func (l requestLoad) describe(noun string) string {
 
 // figures summarises a member's symptoms in one line.
 func (s *symptoms) figures() string {
-	var parts []string
-	add := func(n int64, text string) {
-		if n > 0 {
-			parts = append(parts, text)
-		}
-	}
-
-	add(s.syncs.n, s.syncs.describeWithMax("slow sync"))
-	add(s.defrags.n, s.defrags.describeWithMax("defragmentation"))
-	add(s.compactions.longest.Milliseconds()/100, s.compactions.describeWithMax("compaction"))
-	add(s.slowRequests.n, s.slowRequests.describeWithMax("slow request"))
-	add(s.largeReads.n+s.bigWrites.n, humanize.Comma(s.largeReads.n+s.bigWrites.n)+" large")
-	add(s.truncated, display.Count(s.truncated, "line")+" cut off")
-	add(s.raftWaits.n, humanize.Comma(s.raftWaits.n)+" waited for raft")
-	add(s.slowApplies.n+s.storeWaits.n, humanize.Comma(s.slowApplies.n+s.storeWaits.n)+" held up in the database")
-	add(s.writes.n-1, "slow writes took "+display.Seconds(s.writes.mean())+" on average")
-	add(s.heartbeats.n, display.Count(s.heartbeats.n, "late heartbeat"))
-	add(s.lateReadIndexes, display.Count(s.lateReadIndexes, "late ReadIndex response"))
-	if !s.justRestarted() {
-		add(s.elections, display.Count(s.elections, "line")+" about elections")
-	}
-	add(s.timeouts.n+s.refusals.n, display.Count(s.timeouts.n+s.refusals.n, "failed connection")+" to peers")
-	add(s.droppedMessages, display.Count(s.droppedMessages, "dropped message"))
+	var parts textList
+	parts.addIf(s.syncs.n > 0, s.syncs.describeWithMax("slow sync"))
+	parts.addIf(s.defrags.n > 0, s.defrags.describeWithMax("defragmentation"))
+	parts.addIf(s.compactions.longest >= 100*time.Millisecond, s.compactions.describeWithMax("compaction"))
+	parts.addIf(s.slowRequests.n > 0, s.slowRequests.describeWithMax("slow request"))
+	parts.addIf(s.largeReads.n+s.bigWrites.n > 0, humanize.Comma(s.largeReads.n+s.bigWrites.n)+" large")
+	parts.addIf(s.truncated > 0, display.Count(s.truncated, "line")+" cut off")
+	parts.addIf(s.raftWaits.n > 0, humanize.Comma(s.raftWaits.n)+" waited for raft")
+	parts.addIf(s.slowApplies.n+s.storeWaits.n > 0, humanize.Comma(s.slowApplies.n+s.storeWaits.n)+" held up in the database")
+	parts.addIf(s.writes.n > 1, "slow writes took "+display.Seconds(s.writes.mean())+" on average")
+	parts.addIf(s.heartbeats.n > 0, display.Count(s.heartbeats.n, "late heartbeat"))
+	parts.addIf(s.lateReadIndexes > 0, display.Count(s.lateReadIndexes, "late ReadIndex response"))
+	parts.addIf(s.elections > 0 && !s.justRestarted(), display.Count(s.elections, "line")+" about elections")
+	parts.addIf(s.timeouts.n+s.refusals.n > 0, display.Count(s.timeouts.n+s.refusals.n, "failed connection")+" to peers")
+	parts.addIf(s.droppedMessages > 0, display.Count(s.droppedMessages, "dropped message"))
 	return strings.Join(parts, "; ")
 }
