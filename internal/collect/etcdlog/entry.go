@@ -6,9 +6,10 @@ package etcdlog
 import (
 	"bytes"
 	"encoding/json/jsontext"
-	"iter"
 	"strconv"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // Level is the severity of an entry.
@@ -50,14 +51,8 @@ func (e *Entry) Raw(name string) []byte { return e.field(name).value }
 func (e *Entry) IsFieldCutOff(name string) bool { return e.CutOff && !e.field(name).isJSON }
 
 // Names returns the names of the fields, in the order of the line.
-func (e *Entry) Names() iter.Seq[string] {
-	return func(yield func(string) bool) {
-		for _, f := range e.fields {
-			if !yield(string(f.name)) {
-				return
-			}
-		}
-	}
+func (e *Entry) Names() []string {
+	return lists.Map(e.fields, func(f field) string { return string(f.name) })
 }
 
 func (e *Entry) field(name string) field {

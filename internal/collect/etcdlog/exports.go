@@ -2,23 +2,21 @@ package etcdlog
 
 import (
 	"bytes"
-	"encoding/json/jsontext"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 )
 
-// The start of a zap entry: unescaped, inside a JSON string, and inside a CSV field.
+// The start of a zap entry: unescaped, and inside a JSON string.
 var (
 	entryStart       = []byte(`{"level":`)
 	entryStartInJSON = []byte(`"{\"level\":`)
-	entryStartInCSV  = []byte(`"{""level"":`)
 )
 
 // parseInputLine parses one input line. It can contain many entries if it comes from a log export or if the
 // line breaks were lost.
 func (r *reader) parseInputLine(line []byte) {
 	if bytes.Count(line, entryStartInJSON) > 1 {
-		r.extractEntries(line)
+		r.extractFields(line)
 		return
 	}
 
@@ -37,7 +35,7 @@ func (r *reader) parseInputLine(line []byte) {
 }
 
 func (r *reader) parseSegment(text []byte) {
-	if o := r.parseLine(text); o != notUnderstood || (!r.extractEntries(text) && !r.extractFields(text)) {
+	if o := r.parseLine(text); o != notUnderstood || !r.extractFields(text) {
 		r.classifyAndCount(o, text)
 	}
 }
@@ -117,31 +115,7 @@ func endOfFirstEntry(text []byte) int {
 	return next
 }
 
-// extractEntries parses the zap entries that are embedded as JSON strings or CSV fields in a line of an export. It
-// reports whether it found any.
-func (r *reader) extractEntries(line []byte) (found bool) {
-	if _, field, ok := bytes.Cut(line, entryStartInCSV); ok {
-		entry, _ := cutCSVField(field)
-		r.parseExportedLine(append(bytes.Clone(entryStart), entry...))
-		return true
-	}
-
-	for {
-		start := bytes.Index(line, entryStartInJSON)
-		if start < 0 {
-			return found
-		}
-		end := start + endOfString(line[start:])
-
-		text, _ := jsontext.AppendUnquote(nil, line[start:end]) // A truncated entry is counted as cut off later.
-		r.parseExportedLine(text)
-		line, found = line[end:], true
-	}
-}
-
-// extractFields parses the entries in the quoted fields of an exported line, and reports whether it found
-// any. Unlike extractEntries, it unquotes every field first, which finds entries that cannot be recognised
-// while escaped.
+// extractFields parses the entries in the quoted fields of an exported line, and reports whether it found any.
 func (r *reader) extractFields(line []byte) (found bool) {
 	for field := range quotedFields(line) {
 		if containsEntry(field) {

@@ -20,7 +20,7 @@ func (r *reader) parseAfterPrefix(line []byte, depth int) (_ lineKind, found boo
 	}
 
 	for i, tries := 1, 0; i < min(len(line), maxPrefixBytes) && tries < maxEntryStarts; i++ {
-		if c := line[i]; c != '{' && c != '2' || !beginsEntry(line[i:]) {
+		if c := line[i]; (c != '{' && c != '2' && c != 'r') || !beginsEntry(line[i:]) {
 			continue
 		}
 

@@ -3,6 +3,8 @@ package etcdlog
 import (
 	"bytes"
 	"encoding/json/jsontext"
+	"errors"
+	"io"
 	"iter"
 )
 
@@ -76,10 +78,10 @@ func endOfString(text []byte) int {
 }
 
 // unquoted decodes a JSON string. If text is not valid JSON, such as a CSV field that contains tabs, it only
-// strips the quotes.
+// strips the quotes. A string that is cut off is decoded as far as it goes.
 func unquoted(text []byte) []byte {
 	decoded, err := jsontext.AppendUnquote(nil, text)
-	if err != nil {
+	if err != nil && !errors.Is(err, io.ErrUnexpectedEOF) {
 		return bytes.TrimSuffix(text[1:], []byte(`"`))
 	}
 	return decoded

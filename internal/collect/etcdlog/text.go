@@ -40,13 +40,6 @@ func (r *reader) parseTextLine(line []byte, depth int) lineKind {
 		r.setSourceFromPrefix(line[:start])
 		return r.unwrap(line[start:], maxWrapperDepth)
 	}
-	if start := bytes.Index(line, []byte(" raft2")); start > 0 {
-		if at, message, ok := cutRaft(line[start+1:]); ok {
-			r.setSourceFromPrefix(line[:start])
-			e.Message = message
-			return r.emit(at, false)
-		}
-	}
 	if isKlogOrLogrus(line) {
 		stamp, _, _ := bytes.Cut(bytes.TrimPrefix(line, []byte(`time="`)), []byte(`"`))
 		return r.parseOtherProgramLine(line, stamp)

@@ -117,13 +117,7 @@ func (r *reader) parseAfterTime(at, rest []byte, depth int) lineKind {
 
 	if string(word) == "stderr" || string(word) == "stdout" {
 		tag, text, _ := bytes.Cut(after, []byte(" "))
-		switch {
-		case string(tag) == "P":
-			return r.bufferFragment(text)
-		case len(r.fragments) > 0 || r.fragmentsTooLong:
-			return r.joinFragments(text)
-		}
-		return r.unwrap(text, depth+1)
+		return r.parseContainerRecord(text, string(tag) == "P", depth)
 	}
 
 	if text, ok := r.cutHostAndProgram(rest); ok {
@@ -223,13 +217,7 @@ func (r *reader) parseCollectorObject(object []byte, depth int) lineKind {
 
 	if text := e.Text("log"); text != nil && e.Raw("log")[0] == '"' {
 		r.wrapper.isoTime = e.Text("time")
-		switch {
-		case isDockerFragment(text):
-			return r.bufferFragment(text)
-		case len(r.fragments) > 0 || r.fragmentsTooLong:
-			return r.joinFragments(text)
-		}
-		return r.unwrap(bytes.TrimRight(text, "\r\n"), depth+1)
+		return r.parseContainerRecord(text, isDockerFragment(text), depth)
 	}
 
 	if text := e.Text("MESSAGE"); e.Raw("MESSAGE") != nil {
@@ -268,6 +256,17 @@ const dockerSplitSize = 16 << 10
 // complete lines too. Characters are counted because Docker replaces each invalid byte with a longer character.
 func isDockerFragment(text []byte) bool {
 	return len(text) >= dockerSplitSize && utf8.RuneCount(text) <= dockerSplitSize && text[len(text)-1] != '\n'
+}
+
+// parseContainerRecord parses what a container runtime has logged: a line, or a fragment of one.
+func (r *reader) parseContainerRecord(text []byte, continues bool, depth int) lineKind {
+	switch {
+	case continues:
+		return r.bufferFragment(text)
+	case len(r.fragments) > 0 || r.fragmentsTooLong:
+		return r.joinFragments(text)
+	}
+	return r.unwrap(bytes.TrimRight(text, "\r\n"), depth+1)
 }
 
 // bufferFragment buffers a fragment of a line that the container runtime has split.

@@ -143,13 +143,11 @@ func (r *reader) parseConsoleLine(at time.Time, level Level, rest []byte) lineKi
 // such as the components that k3s runs in the same process. It checks only the caller's directory, because
 // file names and line numbers change.
 func (r *reader) isFromEtcdServer(logger, caller, message []byte) bool {
-	if len(logger) > 0 {
-		if bytes.Contains(logger, []byte("client")) {
-			return false
-		}
-		if string(logger) == "raft" {
-			return true
-		}
+	switch {
+	case bytes.Contains(logger, []byte("client")):
+		return false
+	case string(logger) == "raft":
+		return true
 	}
 
 	directory := caller[:max(0, bytes.LastIndexByte(caller, '/'))]

@@ -117,7 +117,7 @@ func quote(e *etcdlog.Entry, text []byte) string {
 	const maxQuoted = 6
 
 	var fields []string
-	for name := range e.Names() {
+	for _, name := range e.Names() {
 		telling := slices.ContainsFunc(quotedFieldSuffixes, func(end string) bool { return strings.HasSuffix(name, end) })
 		if value := e.Text(name); telling && len(fields) < maxQuoted && !slices.Contains([]string{"", "[]", "null"}, string(value)) {
 			fields = append(fields, truncateText([]byte(name))+"="+masked(value))
