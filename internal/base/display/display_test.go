@@ -40,8 +40,8 @@ func TestTableReplacesTabsAndNewlinesInCells(t *testing.T) {
 
 func TestReportColoursDoNotChangeText(t *testing.T) {
 	r := Report{Title: "main is unhealthy.", Sections: []Section{
-		{Title: "empty"},
-		{Title: "why", Table: [][]string{{"a", "healthy", "b"}}, Items: []Item{{Word: "critical", Text: "An unknown \x1b[2J name."}}},
+		{Title: "empty", Table: [][]string{{"only a header"}}},
+		{Title: "why", Table: [][]string{{"x", "y", "z"}, {"a", "healthy", "b"}}, Items: []Item{{Word: "critical", Text: "An unknown \x1b[2J name."}}},
 	}}
 
 	plain, painted := r.Text(false), r.Text(true)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // evalArgsFlags makes a shell run its arguments as the lines of a script, which leaves stdin available for prompts.
@@ -41,11 +42,7 @@ func OneLine(command string) string {
 }
 
 func evalCommand(shell string, lines []string) string {
-	words := []string{shell + evalArgsFlags}
-	for _, line := range lines {
-		words = append(words, ShellQuote(line))
-	}
-	return strings.Join(words, " ")
+	return shell + evalArgsFlags + " " + strings.Join(lists.Map(lines, ShellQuote), " ")
 }
 
 // OneCommand returns a one-line command that runs the given ones in turn, and has the last one's exit status.

@@ -20,8 +20,24 @@ type Report struct {
 // Section is a part of a report: a table, then a list.
 type Section struct {
 	Title string
-	Table [][]string // the first row is the header
+	Table [][]string // the first row is the header, which is omitted if there is no other
 	Items []Item
+}
+
+// Add appends an item for each text that is not empty.
+func (s *Section) Add(texts ...string) {
+	for _, text := range texts {
+		if text != "" {
+			s.Items = append(s.Items, Item{Text: text})
+		}
+	}
+}
+
+// TextSection returns a section that lists the texts that are not empty.
+func TextSection(title string, texts ...string) Section {
+	s := Section{Title: title}
+	s.Add(texts...)
+	return s
 }
 
 // Item is an entry of a list.
@@ -84,7 +100,10 @@ func (it Item) writeText(b *strings.Builder, paint func(string) string) {
 func (r Report) sanitisedSections() []Section {
 	var all []Section
 	for _, s := range r.Sections {
-		safe := Section{Title: s.Title, Table: lists.Map(s.Table, sanitiseAll)}
+		safe := Section{Title: s.Title}
+		if len(s.Table) > 1 {
+			safe.Table = lists.Map(s.Table, sanitiseAll)
+		}
 		for _, it := range s.Items {
 			it.Text, it.Details, it.Commands = textfile.Visible(it.Text), sanitiseAll(it.Details), sanitiseAll(it.Commands)
 			safe.Items = append(safe.Items, it)

@@ -3,6 +3,8 @@ package display
 import (
 	"strings"
 	"text/tabwriter"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // Aligned aligns the tab-separated columns in text. A line without tabs ends a table.
@@ -27,15 +29,6 @@ func Table(rows [][]string) []string {
 		return nil
 	}
 
-	var text strings.Builder
-	for _, row := range rows {
-		for i, cell := range row {
-			if i > 0 {
-				text.WriteByte('\t')
-			}
-			text.WriteString(cellSanitiser.Replace(cell))
-		}
-		text.WriteByte('\n')
-	}
-	return strings.Split(strings.TrimSuffix(Aligned(text.String()), "\n"), "\n")
+	lines := lists.Map(rows, func(row []string) string { return strings.Join(lists.Map(row, cellSanitiser.Replace), "\t") })
+	return strings.Split(strings.TrimSuffix(Aligned(strings.Join(lines, "\n")+"\n"), "\n"), "\n")
 }

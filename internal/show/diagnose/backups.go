@@ -74,14 +74,14 @@ func backupSection(r Report) display.Section {
 	s, l := display.Section{Title: "Backups"}, r.Backups
 	switch {
 	case l.State == BackupsNotChecked:
-		s.Items = []display.Item{{Text: "The backup location did not respond in time, so nothing is known about the backups. " +
-			"Try a longer --duration."}}
+		s.Add("The backup location did not respond in time, so nothing is known about the backups. " +
+			"Try a longer --duration.")
 	case l.Error != nil:
-		s.Items = []display.Item{{Text: "The backups cannot be read: " + *l.Error}}
+		s.Add("The backups cannot be read: " + *l.Error)
 	case l.Found != nil && l.Newest == nil:
-		s.Items = []display.Item{{Text: "None were found."}}
+		s.Add("None were found.")
 	case l.Newest != nil:
-		s.Items = []display.Item{{Text: fmt.Sprintf("%d found; the newest was taken %s.", *l.Found, l.Newest.UTC().Format("2006-01-02 15:04:05 UTC"))}}
+		s.Add(fmt.Sprintf("%d found; the newest was taken %s.", *l.Found, l.Newest.UTC().Format("2006-01-02 15:04:05 UTC")))
 	}
 
 	s.Items = append(s.Items, noteItems("not read", l.Unread)...)

@@ -77,19 +77,15 @@ func round(v float64) float64 { return math.Round(100*v) / 100 }
 
 func clientSection(r Report) display.Section {
 	s := display.Section{Title: "Clients other than etcd-monitor"}
+	s.Table = [][]string{{"member", "requests/s by client version", "requests/s by method", "watchers", "behind"}}
 	for _, c := range r.Clients {
-		if s.Table == nil {
-			s.Table = [][]string{{"member", "requests/s by client version", "requests/s by method", "watchers", "behind"}}
-		}
 		s.Table = append(s.Table, []string{c.Member, FormatRates(c.Versions), FormatRates(c.Methods), formatInteger(c.Watchers), formatInteger(c.SlowWatchers)})
 	}
 	if slices.ContainsFunc(r.Clients, Clients.mayIncludeOwnProbes) {
-		s.Items = append(s.Items, display.Item{Text: "Over such a short period, " +
-			"up to 10 requests per second listed under version unknown or under KV/Range may be our own probes."})
+		s.Add("Over such a short period, " +
+			"up to 10 requests per second listed under version unknown or under KV/Range may be our own probes.")
 	}
-	if text := DescribeAPIServers(r.APIServers); text != "" {
-		s.Items = append(s.Items, display.Item{Text: text})
-	}
+	s.Add(DescribeAPIServers(r.APIServers))
 	return s
 }
 

@@ -21,8 +21,10 @@ import (
 // the time of an event.
 const startTolerance = 5 * time.Second
 
+type faultEnd struct{ fault, end store.EventType }
+
 // faultEnds lists the types of event that report a fault, with the types that report its end.
-var faultEnds = []struct{ fault, end store.EventType }{
+var faultEnds = []faultEnd{
 	{fault: store.ClusterUnreachable, end: store.ClusterReachable},
 	{fault: store.QuorumLost, end: store.QuorumRestored},
 	{fault: store.SplitBrainDetected, end: store.SplitBrainCleared},
@@ -38,12 +40,7 @@ var faultEnds = []struct{ fault, end store.EventType }{
 
 // ends reports whether e is the end of an earlier event.
 func (e ExporterEvent) ends(earlier ExporterEvent) bool {
-	for _, pair := range faultEnds {
-		if pair.fault == earlier.Type && pair.end == e.Type {
-			return e.sameSubject(earlier)
-		}
-	}
-	return false
+	return slices.Contains(faultEnds, faultEnd{fault: earlier.Type, end: e.Type}) && e.sameSubject(earlier)
 }
 
 func (e ExporterEvent) sameSubject(other ExporterEvent) bool {

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
@@ -84,21 +85,17 @@ func (r Report) followUp() (steps []display.Step) {
 
 // hostsWithLogs says whose log can explain the faults, or returns "" if no log can.
 func hostsWithLogs(faults []check.Finding) string {
-	var members []string
-	logged := false
-	for _, f := range faults {
-		if !slices.Contains(loggedSubjects, f.ID.Check().Subject) {
-			continue
-		}
+	logged := lists.Filter(faults, func(f check.Finding) bool { return slices.Contains(loggedSubjects, f.ID.Check().Subject) })
 
-		logged = true
-		if f.Member != "" && !slices.Contains(members, f.Member) {
-			members = append(members, f.Member)
+	var members []string
+	for _, f := range logged {
+		if f.Member != "" {
+			members = lists.AppendNew(members, f.Member)
 		}
 	}
 
 	switch {
-	case !logged:
+	case len(logged) == 0:
 		return ""
 	case len(members) == 1:
 		return members[0] + ", on its host"

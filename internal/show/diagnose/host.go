@@ -78,14 +78,6 @@ func hostMemberOf(m *host.Member) HostMember {
 	return shown
 }
 
-// hostSummarySection returns the one-line summary of the host that is printed under the title.
-func (r Report) hostSummarySection() display.Section {
-	if r.Host == nil {
-		return display.Section{}
-	}
-	return display.Section{Items: []display.Item{{Text: r.Host.Summary}}}
-}
-
 func (r Report) hostSection() display.Section {
 	s := display.Section{Title: "This host"}
 	if r.Host == nil {
@@ -94,14 +86,10 @@ func (r Report) hostSection() display.Section {
 
 	for _, m := range r.Host.Members {
 		if m.FreeBytes != nil {
-			s.Items = append(s.Items, display.Item{
-				Text: m.Name + " stores its data in " + m.DataDir + ", on " + m.Disk + ", with " + display.Bytes(float64(*m.FreeBytes)) + " free.",
-			})
+			s.Add(m.Name + " stores its data in " + m.DataDir + ", on " + m.Disk + ", with " + display.Bytes(float64(*m.FreeBytes)) + " free.")
 		}
 	}
-	for _, note := range r.Host.Notes {
-		s.Items = append(s.Items, display.Item{Text: note})
-	}
+	s.Add(r.Host.Notes...)
 	return s
 }
 

@@ -119,10 +119,10 @@ func (r Report) memberSection() display.Section {
 	}
 
 	s.Table = MemberTable(r)
-	s.Items = []display.Item{{Text: "read: median latency of linearizable reads; fsync, commit: 99th percentile disk latency, or - with fewer than 100 syncs"}}
+	s.Add("read: median latency of linearizable reads; fsync, commit: 99th percentile disk latency, or - with fewer than 100 syncs")
 	sinceStart := func(s *DiskLatency) bool { return s != nil && s.SinceStart }
 	if slices.ContainsFunc(r.Members, func(m Member) bool { return sinceStart(m.WALFsync) || sinceStart(m.Commit) }) {
-		s.Items = append(s.Items, display.Item{Text: "* since the member started, because there was too little activity during the diagnosis"})
+		s.Add("* since the member started, because there was too little activity during the diagnosis")
 	}
 
 	for _, m := range r.Members {
@@ -130,7 +130,7 @@ func (r Report) memberSection() display.Section {
 		quotes := func(f check.Finding) bool { return slices.Contains(f.Figures, text) }
 		stated := strings.Contains(r.Caution, text) || slices.ContainsFunc(r.Findings, quotes)
 		if m.LongSyncs > 0 && !stated {
-			s.Items = append(s.Items, display.Item{Text: text})
+			s.Add(text)
 		}
 	}
 	return s

@@ -50,20 +50,24 @@ func (r Report) displayReport() display.Report {
 	return display.Report{
 		Title: fmt.Sprintf("%s is %s. %s", r.Cluster, r.Health, r.Time.Format("2006-01-02 15:04:05 UTC")),
 		Sections: []display.Section{
-			r.cautionSection(), r.hostSummarySection(), r.faultSection(faults), r.nextSteps(allFaults), r.exporterSection(),
+			r.headSection(), r.faultSection(faults), r.nextSteps(allFaults), r.exporterSection(),
 			r.memberSection(), blindSpotSection(r), r.failingEndpoints(), r.remarkSection(remarks), clientSection(r), requestSection(r),
-			r.dataComparisonSection(), r.certificateSection(), backupSection(r), r.knownIssuesSection(allRemarks), r.upgradeSection(), r.hostSection(), r.logSection(),
+			r.dataComparisonSection(), r.certificateSection(), backupSection(r), r.knownIssuesSection(allRemarks), r.upgradeSection(), r.hostSection(),
+			display.TextSection("Logs", r.LogNotes...),
 		},
 	}
 }
 
-// cautionSection returns the warning that is printed directly under the title, so that a reader who stops at the
+// headSection returns the lines directly under the title. The caution comes first, so that a reader who stops at the
 // word "healthy" does not miss it.
-func (r Report) cautionSection() display.Section {
-	if r.Caution == "" {
-		return display.Section{}
+func (r Report) headSection() (s display.Section) {
+	if r.Caution != "" {
+		s.Add("Caution: " + r.Caution)
 	}
-	return display.Section{Items: []display.Item{{Text: "Caution: " + r.Caution}}}
+	if r.Host != nil {
+		s.Add(r.Host.Summary)
+	}
+	return s
 }
 
 // maxFindingLines is the maximum number of lines for the findings and their supporting measurements, so that
@@ -74,7 +78,7 @@ const maxFindingLines = 12
 func (r Report) faultSection(faults []check.Finding) display.Section {
 	s := display.Section{Title: "Why"}
 	if len(r.Reasons) == 0 {
-		s.Items = []display.Item{{Text: r.Summary}}
+		s.Add(r.Summary)
 	}
 
 	room := maxFindingLines - len(faults)
@@ -92,7 +96,7 @@ func (r Report) faultSection(faults []check.Finding) display.Section {
 	}
 
 	if r.NextFailure != "" && !check.StatesTolerance(faults) {
-		s.Items = append(s.Items, display.Item{Text: r.NextFailure})
+		s.Add(r.NextFailure)
 	}
 	return s
 }
@@ -143,7 +147,7 @@ func (r Report) remarkSection(remarks []check.Finding) display.Section {
 func (r Report) failingEndpoints() display.Section {
 	s := display.Section{Title: "Failing endpoints"}
 	for _, u := range r.Unreachable {
-		s.Items = append(s.Items, display.Item{Text: fmt.Sprintf("%s: %s: %s (%s)", u.Endpoint, u.Reason, u.Help, u.Text)})
+		s.Add(fmt.Sprintf("%s: %s: %s (%s)", u.Endpoint, u.Reason, u.Help, u.Text))
 	}
 	return s
 }
@@ -154,25 +158,20 @@ func (r Report) dataComparisonSection() display.Section {
 	case r.Data == nil:
 		return s
 	case r.Data.Same == nil:
-		s.Items = []display.Item{{Text: "The members' data could not be compared."}}
+		s.Add("The members' data could not be compared.")
 	case *r.Data.Same:
-		s.Items = []display.Item{{Text: "The compared members have the same data."}}
+		s.Add("The compared members have the same data.")
 	default:
 		s.Items = []display.Item{{Word: string(cluster.Critical), Text: "Members have different data at the same revision."}}
 	}
 
-	if r.Data.Failure != "" {
-		s.Items = append(s.Items, display.Item{Text: r.Data.Failure})
-	}
+	s.Add(r.Data.Failure)
 	return s
 }
 
 func (r Report) certificateSection() display.Section {
-	s := display.Section{Title: "Certificates"}
+	s := display.Section{Title: "Certificates", Table: [][]string{{"source", "kind", "subject", "expires", "days left"}}}
 	for _, c := range r.Certificates {
-		if s.Table == nil {
-			s.Table = [][]string{{"source", "kind", "subject", "expires", "days left"}}
-		}
 		days := int(c.NotAfter.Sub(r.Time).Hours() / 24)
 		s.Table = append(s.Table, []string{c.Where, c.Kind, c.Subject, c.NotAfter.Format(time.DateOnly), strconv.Itoa(days)})
 	}
@@ -210,8 +209,8 @@ func (r Report) knownIssuesSection(remarks []check.Finding) display.Section {
 	left := len(all) - len(s.Items)
 	s.Items = append(s.Items, display.Steps(check.Plan([]check.Finding{{Steps: steps}}))...)
 	if left > 0 {
-		s.Items = append(s.Items, display.Item{Text: display.Count(left, "more finding") + " can wait until the cluster is healthy. " +
-			"--format=json lists all findings."})
+		s.Add(display.Count(left, "more finding") + " can wait until the cluster is healthy. " +
+			"--format=json lists all findings.")
 	}
 	return s
 }
@@ -228,8 +227,4 @@ func (r Report) upgradeSection() display.Section {
 		s.Items, word = append(s.Items, display.Item{Word: word, Text: text}), "then"
 	}
 	return s
-}
-
-func (r Report) logSection() display.Section {
-	return display.Section{Title: "Logs", Items: lists.Map(r.LogNotes, func(note string) display.Item { return display.Item{Text: note} })}
 }

@@ -204,9 +204,9 @@ func (r Report) exporterSection() display.Section {
 	}
 	switch {
 	case note != "":
-		s.Items = append(s.Items, display.Item{Text: note + " Recent events are on the exporter's status page: " + e.StatusPage})
+		s.Add(note + " Recent events are on the exporter's status page: " + e.StatusPage)
 	case len(s.Items) == 0:
-		s.Items = []display.Item{{Text: "It has no other findings, and has recorded no changes in the last hour."}}
+		s.Add("It has no other findings, and has recorded no changes in the last hour.")
 	}
 
 	s.Items = append(s.Items, display.Steps(r.followUp())...)

@@ -116,10 +116,7 @@ func New(in Input) Report {
 		BlindSpots: BlindSpotsOf(v), Members: []Member{}, Clients: ClientsOf(v), APIServers: e.APIServers(), RequestLatency: RequestLatenciesOf(v),
 		Unreachable: unreachableOf(&v.Verdict), Certificates: certificatesOf(v), Backups: BackupLocationOf(v),
 		Upgrades: UpgradesOf(e), VersionsAsOf: check.ReleasesAsOf, Data: dataComparisonOf(in), Environment: etcdctl.EtcdctlExports(),
-		etcdctlFunction: etcdctl.EtcdctlFunction(),
-	}
-	if in.Host != nil {
-		r.Host = hostOf(in)
+		etcdctlFunction: etcdctl.EtcdctlFunction(), Host: hostOf(in),
 	}
 
 	asked := check.Inquiry{UnlistedPeers: in.UnlistedPeers, OtherPeers: in.OtherPeers, FromExporter: lists.Map(in.FromExporter, ExporterFinding.asFinding)}
@@ -147,13 +144,11 @@ func New(in Input) Report {
 func unreachableOf(v *cluster.Verdict) []Unreachable {
 	all := []Unreachable{}
 	for _, f := range v.Failed {
-		u := Unreachable{
+		// The same URL may be both configured and advertised.
+		all = lists.AppendNew(all, Unreachable{
 			Member: f.Member, Endpoint: cluster.SafeEndpoint(f.Endpoint), Reason: f.Failure.Reason,
 			Help: f.Failure.Help(), Text: cluster.SafeEndpoint(f.Failure.Text),
-		}
-		if !slices.Contains(all, u) { // The same URL may be both configured and advertised.
-			all = append(all, u)
-		}
+		})
 	}
 	return all
 }

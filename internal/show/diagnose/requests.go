@@ -73,7 +73,7 @@ func requestSection(r Report) display.Section {
 	s := display.Section{Title: "Request latency"}
 	if t := RequestTableOf(r.RequestLatency); len(t.Rows) > 0 {
 		s.Table = append([][]string{{"member", "kind", "requests", "p50", "p95", "p99", "over 1 s"}}, t.Rows...)
-		s.Items = []display.Item{{Text: t.Note}}
+		s.Add(t.Note)
 	}
 	return s
 }

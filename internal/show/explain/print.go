@@ -46,8 +46,8 @@ func Write(w io.Writer, format string, r logs.Report) error {
 func sections(r logs.Report) []display.Section {
 	faults, remarks := check.SplitFaultsAndRemarks(withTimeRanges(r.Findings))
 	why, details := faultSections(check.FoldByMember(faults))
-	if r.Unread != "" && r.Unread != r.Summary {
-		why.Items = append(why.Items, display.Item{Text: r.Unread})
+	if r.Unread != r.Summary {
+		why.Add(r.Unread)
 	}
 
 	return []display.Section{
@@ -60,7 +60,7 @@ func sections(r logs.Report) []display.Section {
 		{Title: "Requests that only waited", Table: requestTable(r.Victims)},
 		warningSection(r.Warnings),
 		versionSection(r.Versions),
-		{Title: "Notes", Items: textItems(r.Notes)},
+		display.TextSection("Notes", r.Notes...),
 		inputSection(r),
 	}
 }
@@ -127,7 +127,7 @@ func warningSection(warnings []logs.Warning) display.Section {
 	s := display.Section{Title: "Other warnings and errors"}
 	for _, w := range warnings {
 		quoted := display.Count(w.Count, "line") + " like: " + strings.TrimSuffix(w.Text, ".") + ". "
-		s.Items = append(s.Items, display.Item{Text: quoted + cmp.Or(w.Meaning, "etcd-monitor does not recognise this message.") + formatID(w.ID)})
+		s.Add(quoted + cmp.Or(w.Meaning, "etcd-monitor does not recognise this message.") + formatID(w.ID))
 	}
 	return s
 }
@@ -152,24 +152,19 @@ func versionSection(versions []check.Finding) display.Section {
 		text := "Later releases fix " + display.Count(bugs, "known bug") + " that can lose or leak data, or stall clients; --format=json lists them."
 		s.Items = append(s.Items, display.Item{Word: string(cluster.Warning), Text: text + formatID(check.KnownDefect)})
 	}
-	s.Items = append(s.Items, textItems(steps)...)
+	s.Add(steps...)
 	return s
 }
 
 func inputSection(r logs.Report) display.Section {
-	s := display.Section{Title: "Input"}
-	s.Items = lists.Map(r.Inputs, func(in logs.Input) display.Item { return display.Item{Text: in.Name + ", " + in.Describe()} })
+	s := display.TextSection("Input", lists.Map(r.Inputs, func(in logs.Input) string { return in.Name + ", " + in.Describe() })...)
 	if !r.From.IsZero() {
-		s.Items = append(s.Items, display.Item{Text: "Period: " + formatTimeRange(r.From, r.To) + " UTC"})
+		s.Add("Period: " + formatTimeRange(r.From, r.To) + " UTC")
 	}
 	return s
 }
 
 func timelineTable(events []logs.Event) [][]string {
-	if len(events) == 0 {
-		return nil
-	}
-
 	table := [][]string{{"time (UTC)", "member", "event"}}
 	for _, e := range events {
 		text := e.Text
@@ -187,10 +182,6 @@ func timelineTable(events []logs.Event) [][]string {
 }
 
 func requestTable(groups []logs.Requests) [][]string {
-	if len(groups) == 0 {
-		return nil
-	}
-
 	table := [][]string{{"prefix or resource", "request", "count", "total", "longest", "largest", "keys", "callers"}}
 	for _, g := range groups {
 		largest, keys := "-", "-"
@@ -234,8 +225,4 @@ func formatTimeRange(from, to time.Time) string {
 		return first + " to " + to.Format(time.TimeOnly)
 	}
 	return first + " to " + last
-}
-
-func textItems(texts []string) []display.Item {
-	return lists.Map(texts, func(text string) display.Item { return display.Item{Text: text} })
 }

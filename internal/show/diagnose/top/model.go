@@ -66,7 +66,7 @@ func (m Model) With(reports []diagnose.Report, now time.Time) Model {
 		m.Member = ""
 	}
 	if names := m.choices(); !slices.Contains(names, m.Selected) {
-		m.Selected = first(names)
+		m.Selected = cmp.Or(names...)
 	}
 	return m
 }
@@ -76,60 +76,38 @@ func (m Model) Press(k Key) (Model, bool) {
 	names := m.choices()
 	at := slices.Index(names, m.Selected)
 
-	switch k {
-	case Quit:
+	switch {
+	case k == Quit:
 		return m, false
-	case Up:
-		if at > 0 {
-			m.Selected = names[at-1]
-		}
-	case Down:
-		if at+1 < len(names) {
-			m.Selected = names[at+1]
-		}
-	case Open:
-		switch {
-		case at < 0:
-		case m.Cluster == "":
-			m.Cluster = m.Selected
-			m.Selected = first(m.choices())
-		default:
-			m.Member = m.Selected
-		}
-	case Back:
-		switch {
-		case m.Member != "":
-			m.Selected, m.Member = m.Member, ""
-		case len(m.Reports) > 1:
-			m.Selected, m.Cluster = cmp.Or(m.Cluster, m.Selected), ""
-		}
+	case k == Up && at > 0:
+		m.Selected = names[at-1]
+	case k == Down && at+1 < len(names):
+		m.Selected = names[at+1]
+	case k == Open && at >= 0 && m.Cluster == "":
+		m.Cluster = m.Selected
+		m.Selected = cmp.Or(m.choices()...)
+	case k == Open && at >= 0:
+		m.Member = m.Selected
+	case k == Back && m.Member != "":
+		m.Selected, m.Member = m.Member, ""
+	case k == Back && len(m.Reports) > 1:
+		m.Selected, m.Cluster = cmp.Or(m.Cluster, m.Selected), ""
 	}
 	return m, true
 }
 
 // choices returns the names of the selectable clusters or members in the current list.
 func (m Model) choices() []string {
-	var names []string
 	switch r := m.report(); {
 	case m.Member != "":
+		return nil
 	case r != nil:
-		for _, member := range r.Members {
-			names = append(names, member.Name)
-		}
-	default:
-		for _, r := range m.Reports {
-			names = append(names, r.Cluster)
-		}
+		return lists.Map(r.Members, memberName)
 	}
-	return names
+	return lists.Map(m.Reports, func(r diagnose.Report) string { return r.Cluster })
 }
 
-func first(names []string) string {
-	if len(names) == 0 {
-		return ""
-	}
-	return names[0]
-}
+func memberName(m diagnose.Member) string { return m.Name }
 
 func (m Model) report() *diagnose.Report {
 	return lists.FirstInPlace(m.Reports, func(r *diagnose.Report) bool { return r.Cluster == m.Cluster })
@@ -194,26 +172,16 @@ func visibleRows(list []Line, room int) []Line {
 }
 
 func (m Model) renderFleet() (head, list []Line) {
-	well := 0
 	table := [][]string{{"cluster", "health", "members", "leader", "why"}}
 	for _, r := range m.Reports {
-		if r.Health == cluster.Healthy {
-			well++
-		}
-		healthy := 0
-		var leaders []string
-		for _, member := range r.Members {
-			if member.Health == cluster.Healthy {
-				healthy++
-			}
-			if member.Role == "leader" {
-				leaders = append(leaders, member.Name)
-			}
-		}
-		leader := cmp.Or(strings.Join(leaders, ", "), "-")
+		healthy := lists.Count(r.Members, func(m diagnose.Member) bool { return m.Health == cluster.Healthy })
+		leaders := lists.Filter(r.Members, func(m diagnose.Member) bool { return m.Role == "leader" })
+		leader := cmp.Or(strings.Join(lists.Map(leaders, memberName), ", "), "-")
 		table = append(table, []string{r.Cluster, string(r.Health), fmt.Sprintf("%d of %d", healthy, len(r.Members)), leader, r.Summary})
 	}
-	head = []Line{{Text: fmt.Sprintf("%d of %d clusters are healthy.", well, len(m.Reports))}, {}}
+
+	healthy := lists.Count(m.Reports, func(r diagnose.Report) bool { return r.Health == cluster.Healthy })
+	head = []Line{{Text: fmt.Sprintf("%d of %d clusters are healthy.", healthy, len(m.Reports))}, {}}
 	return head, m.renderTable(table)
 }
 
