@@ -181,3 +181,12 @@ func (f Finding) Sentence(now time.Time) string {
 	}
 	return text
 }
+
+// withFigures returns a copy of the findings in which the first one that matches has more figures.
+func withFigures(findings []Finding, matches func(Finding) bool, figures []string) []Finding {
+	findings = slices.Clone(findings)
+	if i := slices.IndexFunc(findings, matches); i >= 0 {
+		findings[i].Figures = slices.Concat(findings[i].Figures, figures)
+	}
+	return findings
+}

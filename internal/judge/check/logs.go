@@ -123,21 +123,35 @@ func (id ID) FollowsProbes() bool {
 	}, id)
 }
 
-// WithRepeated adds the logs' repeated errors, as figures, to the first ongoing symptom that has no known cause.
-func (l Logs) WithRepeated(concluded []Finding) []Finding {
-	i := slices.IndexFunc(concluded, func(f Finding) bool {
+// quoteEvidence adds what the logs show, as figures, to the first ongoing findings that have no known cause.
+func (l Logs) quoteEvidence(concluded []Finding) []Finding {
+	hasStopped := func(f Finding) bool {
+		stopped := slices.Contains([]ID{Crashed, Killed, MemberStopped, ContainerEnds, MemberWaitsForPeers, Unreachable}, f.ID)
+		return stopped && !f.hasEnded() && f.ExplainedBy == ""
+	}
+	isSymptom := func(f Finding) bool {
 		symptom := f.ID.Has(Connection|Slowness) || slices.Contains([]ID{CauseUnknown, MemberWaitsForPeers, MemberStopped, ContainerEnds}, f.ID)
 		return symptom && !f.hasEnded() && (f.ExplainedBy == "" || f.ID == CauseUnknown)
-	})
-	if i < 0 {
-		return concluded
 	}
 
-	concluded = slices.Clone(concluded)
-	for _, figure := range l.Repeated {
-		concluded[i].Figures = append(slices.Clip(concluded[i].Figures), "Repeated in the log: "+figure)
+	quoted := withFigures(concluded, hasStopped, l.lastErrors(concluded))
+	return withFigures(quoted, isSymptom, lists.Map(l.Repeated, func(line string) string { return "Repeated in the log: " + line }))
+}
+
+// lastErrors quotes the fatal lines and other programs' errors. They are not reported as findings, because they may
+// be outdated or mere consequences.
+func (l Logs) lastErrors(concluded []Finding) []string {
+	const enough = 4
+
+	quotes := lists.Map(l.Fatal, func(line string) string { return "Last fatal line in the log: " + line })
+	for _, f := range l.Findings {
+		leftOut := f.ID.Check().Subject == ClientErrors && !has(concluded, f.ID)
+		if leftOut && f.Severity != cluster.Info && len(quotes) < enough {
+			quotes = append(quotes, fmt.Sprintf("In the log: %s [%s]", f.Text, f.ID))
+			quotes = append(quotes, f.Figures[:min(len(f.Figures), 1)]...)
+		}
 	}
-	return concluded
+	return quotes
 }
 
 var inLog = []Source{Log}

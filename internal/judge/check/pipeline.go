@@ -51,12 +51,9 @@ func Diagnose(health Health, s Situation, asked Inquiry) Diagnosis {
 	}
 	health = health.withMemberStates(&e.Verdict)
 
-	quoted := withFatalLines(health.Findings, s.Logs)
-	quoted = s.Logs.WithRepeated(quoted)
-
 	return Diagnosis{
 		Health:      health,
-		Findings:    Advise(quoted, s),
+		Findings:    Advise(s.Logs.quoteEvidence(health.Findings), s),
 		Caution:     strings.TrimSpace(MajorityElsewhere(asked.OtherPeers) + " " + cautionFor(health, e)),
 		NextFailure: health.NextFailure(&e.Verdict),
 		Tolerance:   health.tolerance(&e.Verdict),

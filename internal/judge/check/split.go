@@ -175,9 +175,8 @@ func (h Health) withSplit(parts []splitPart, doubts []string) Health {
 // withUnconfirmedPeers reports unlisted peers without changing the health state, because an old address may
 // have been reassigned to an unrelated server.
 func (h Health) withUnconfirmedPeers(doubts []string) Health {
-	if i := slices.IndexFunc(h.Findings, func(f Finding) bool { return f.ID == InitialClusterIgnored }); i >= 0 {
-		h.Findings = slices.Clone(h.Findings)
-		h.Findings[i].Figures = slices.Concat(h.Findings[i].Figures, doubts)
+	if has(h.Findings, InitialClusterIgnored) {
+		h.Findings = withFigures(h.Findings, func(f Finding) bool { return f.ID == InitialClusterIgnored }, doubts)
 		return h
 	}
 

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
@@ -38,27 +39,21 @@ func (f readerFunc) Read(b []byte) (int, error) { return f(b) }
 // Show redraws a progress line on the terminal at every interval. Calling stop ends the updates and erases the line.
 func (p *Progress) Show(terminal io.Writer, interval time.Duration) (stop func()) {
 	const width = 60
-	done := make(chan struct{})
+	ctx, cancel := context.WithCancel(context.Background())
 	var wg sync.WaitGroup
 	wg.Go(func() {
-		ticker := time.NewTicker(interval)
-		defer ticker.Stop()
-
-		for shown := false; ; shown = true {
-			select {
-			case <-ticker.C:
-				fmt.Fprintf(terminal, "\r%-*s", width, p.line())
-			case <-done:
-				if shown {
-					fmt.Fprintf(terminal, "\r%*s\r", width, "")
-				}
-				return
-			}
+		shown := false
+		for background.Sleep(ctx, interval) {
+			fmt.Fprintf(terminal, "\r%-*s", width, p.line())
+			shown = true
+		}
+		if shown {
+			fmt.Fprintf(terminal, "\r%*s\r", width, "")
 		}
 	})
 
 	return func() {
-		close(done)
+		cancel()
 		wg.Wait()
 	}
 }
