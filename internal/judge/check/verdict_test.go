@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/cause"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	. "github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
@@ -292,13 +291,17 @@ func TestDiagnoseAgreesWithExporterOnWhatItCannotSee(t *testing.T) {
 
 // The user who runs diagnose need not be able to read the backups, but the exporter does.
 func TestDeniedBackupsDegradeOnlyForTheExporter(t *testing.T) {
-	denied := BackedUp(fleet.Backups{Failure: "permission denied", Denied: true}).CheckedView()
+	unreadable := func(denied bool) Cluster {
+		return BackedUp(BackupWithAge(0)).With(func(v *View) { v.Backups.OK, v.Backups.Failure, v.Backups.Denied = false, "failed", denied })
+	}
+
+	denied := unreadable(true).CheckedView()
 	if denied.Health.State != cluster.Degraded {
 		t.Errorf("an exporter that may not read the backups says %s", denied.Health.State)
 	}
 
-	for _, exporter := range []fleet.Backups{BackupWithAge(time.Minute), BackupWithAge(1000 * time.Hour), {Failure: "input/output error"}} {
-		want := BackedUp(exporter).CheckedView().Health
+	for _, exporter := range []Cluster{BackedUp(BackupWithAge(time.Minute)), BackedUp(BackupWithAge(1000 * time.Hour)), unreadable(false)} {
+		want := exporter.CheckedView().Health
 		d := check.Diagnose(denied.Health, check.Situation{Evidence: *denied.Evidence(Now)}, check.Inquiry{FromExporter: want.Findings})
 		if d.Health.State != want.State {
 			t.Errorf("the exporter says %s, and diagnose %s with %s", want.State, d.Health.State, outline(d.Findings))
