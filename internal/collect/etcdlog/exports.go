@@ -117,7 +117,7 @@ func endOfFirstEntry(text []byte) int {
 
 // extractFields parses the entries in the quoted fields of an exported line, and reports whether it found any.
 func (r *reader) extractFields(line []byte) (found bool) {
-	for field := range quotedFields(line) {
+	for field := range quotedFields(bytes.TrimRight(line, "\r\n")) {
 		if containsEntry(field) {
 			r.parseExportedLine(field)
 			found = true

@@ -95,6 +95,15 @@ func TestExportedLogIsParsedOrReportedAsUnread(t *testing.T) {
 	}
 }
 
+func TestExportedEntryThatIsCutOffIsUsed(t *testing.T) {
+	whole := "line=" + strconv.Quote(strings.TrimSpace(line(0, "warn", "slow fdatasync", `,"took":"2s","expected-duration":"1s"`)))
+
+	r := explain(t, whole[:len(whole)-15]+"\n")
+	if ids(r) != "slow_disk" || r.lines().CutOff != 1 {
+		t.Errorf("got %s from %+v", ids(r), r.lines())
+	}
+}
+
 // Each of these lines takes minutes if the work grows with the square of its length.
 func TestLongLinesTakeLinearTime(t *testing.T) {
 	suite.Rules(t)
