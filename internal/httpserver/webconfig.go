@@ -43,6 +43,11 @@ func (f *configFile) read() (*web.Config, error) {
 		return f.config, nil
 	}
 
+	// The toolkit's parser gives no position for most syntax errors.
+	if _, err := config.ParseYAMLDocuments(text, 1); err != nil {
+		line, column, message := config.DescribeYAMLError(text, err)
+		return nil, fmt.Errorf("web configuration %s: line %d, column %d: %s", f.path, line, column, message)
+	}
 	if err := config.CheckExpansion(text); err != nil {
 		return nil, fmt.Errorf("web configuration %s: %w", f.path, err)
 	}
@@ -52,11 +57,6 @@ func (f *configFile) read() (*web.Config, error) {
 		HTTPConfig: web.HTTPConfig{HTTP2: true},
 	}
 	if err := yaml.UnmarshalStrict(text, c); err != nil {
-		// Our parser is stricter than the toolkit's, so it only supplies the position of a syntax error.
-		if _, err := config.ParseYAMLDocuments(text, 1); err != nil {
-			line, column, message := config.DescribeYAMLError(text, err)
-			return nil, fmt.Errorf("web configuration %s: line %d, column %d: %s", f.path, line, column, message)
-		}
 		return nil, fmt.Errorf("web configuration %s: %s", f.path, config.RedactYAMLError(err.Error()))
 	}
 	if err := config.CheckMisleadingChars(text); err != nil {
