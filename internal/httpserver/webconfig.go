@@ -5,7 +5,9 @@ import (
 	"cmp"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"net/http"
 	"path/filepath"
@@ -43,8 +45,8 @@ func (f *configFile) read() (*web.Config, error) {
 		return f.config, nil
 	}
 
-	// The toolkit's parser gives no position for most syntax errors.
-	if _, err := config.ParseYAMLDocuments(text, 1); err != nil {
+	// The toolkit's parser gives no position for most syntax errors. Ours does, but it is also stricter.
+	if _, err := config.ParseYAMLDocuments(text, 1); err != nil && !isValidForToolkit(text) {
 		line, column, message := config.DescribeYAMLError(text, err)
 		return nil, fmt.Errorf("web configuration %s: line %d, column %d: %s", f.path, line, column, message)
 	}
@@ -69,6 +71,17 @@ func (f *configFile) read() (*web.Config, error) {
 	c.TLSConfig.SetDirectory(filepath.Dir(f.path))
 	f.text, f.config = text, c
 	return c, nil
+}
+
+// isValidForToolkit reports whether the toolkit's parser accepts the syntax of the whole text. The toolkit itself
+// stops at a line that is indented less than the first, and so may miss the users.
+func isValidForToolkit(text []byte) bool {
+	decoder := yaml.NewDecoder(bytes.NewReader(text))
+	for {
+		if err := decoder.Decode(new(struct{})); err != nil {
+			return errors.Is(err, io.EOF)
+		}
+	}
 }
 
 // checkConfig applies the same checks as web.Validate, except that it accepts certificate and key files

@@ -23,6 +23,9 @@ func TestWebConfigParsingMatchesExporterToolkit(t *testing.T) {
 	}
 	texts = append(texts, "", "nonsense: 1\n", "{{{", "http_server_config:\n  http2: perhaps\n", "tls_server_config:\n  min_version: TLS9\n",
 		"basic_auth_users:\n", users(t, "u", "p"), "rate_limit:\n  interval: 1s\n  burst: 3\n", "rate_limit:\n  interval: soon\n")
+	// Only a strict parser refuses these.
+	texts = append(texts, `http_server_config: {headers: {Content-Security-Policy: "default-src \'none\'"}}`,
+		`http_server_config: {headers: {X-Frame-Options: "deny"}}# no space before the comment`)
 	good := 0
 	for _, text := range texts {
 		path := filepath.Join(t.TempDir(), "web.yml")
@@ -82,5 +85,14 @@ func TestRateLimitReturns429AfterBurst(t *testing.T) {
 	}
 	if strings.Join(got, " ") != "200 200 429 429" {
 		t.Errorf("status codes %v", got)
+	}
+}
+
+// The toolkit would read this file up to the second line, and run without the users.
+func TestWebConfigIsNotReadInPart(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "web.yml")
+	write(t, path, "  http_server_config: {http2: false}\n"+users(t, "u", "p"))
+	if _, err := newGuard(path, slog.New(slog.DiscardHandler)); !strings.Contains(fmt.Sprint(err), "line 2") {
+		t.Errorf("got %v, want an error for line 2", err)
 	}
 }
