@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/prometheus/exporter-toolkit/web"
 	"golang.org/x/crypto/bcrypt"
@@ -29,18 +30,21 @@ type webConfigGuard struct {
 	limiter *rate.Limiter // nil if there is no rate limit
 
 	bcryptMu sync.Mutex // serialises the slow bcrypt hashing, so that a flood occupies only one core
+	// verifiedPasswords caches the digests of correct passwords. Wrong passwords are not stored, so they cannot fill
+	// the cache.
+	verifiedPasswords Cache[[sha256.Size]byte, struct{}]
 
 	mu          sync.Mutex // guards the fields below
 	required    clientRequirements
 	errorStatus int // HTTP status returned while the file is invalid; 0 while it is valid
-	// verifiedPasswords caches the digests of correct passwords. Wrong passwords are not stored, so they cannot fill
-	// the cache.
-	verifiedPasswords map[[sha256.Size]byte]struct{}
 }
 
 // maxCachedPasswords is the maximum number of entries in webConfigGuard.verifiedPasswords. Additional users
 // can still log in, but cause more bcrypt hashing.
 const maxCachedPasswords = 256
+
+// passwordCacheTime can be long, because the digest includes the configured hash.
+const passwordCacheTime = 24 * time.Hour
 
 // clientRequirements is what a web configuration requires of clients.
 type clientRequirements struct {
@@ -82,7 +86,8 @@ func newGuard(path string, log *slog.Logger) (*webConfigGuard, error) {
 	if err := file.checkNotEmpty(); err != nil {
 		return nil, err
 	}
-	g := &webConfigGuard{file: file, log: log, required: requirementsOf(c), verifiedPasswords: map[[sha256.Size]byte]struct{}{}}
+	g := &webConfigGuard{file: file, log: log, required: requirementsOf(c)}
+	g.verifiedPasswords.Limit = maxCachedPasswords
 	if l := c.RateLimiterConfig; l.Interval != 0 {
 		g.limiter = rate.NewLimiter(rate.Every(l.Interval), l.Burst)
 	}
@@ -215,7 +220,7 @@ func (g *webConfigGuard) checkPassword(c *web.Config, user, password string) boo
 		}
 	}
 	digest := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", user, string(hash), password))
-	if exists && g.isVerified(digest) {
+	if _, verified := g.verifiedPasswords.Get(digest, time.Now()); exists && verified {
 		return true
 	}
 	g.bcryptMu.Lock()
@@ -223,24 +228,6 @@ func (g *webConfigGuard) checkPassword(c *web.Config, user, password string) boo
 	if bcrypt.CompareHashAndPassword([]byte(hash), []byte(password)) != nil || !exists {
 		return false
 	}
-	g.markVerified(digest)
+	g.verifiedPasswords.Put(digest, struct{}{}, time.Now().Add(passwordCacheTime))
 	return true
-}
-
-// isVerified reports whether digest belongs to a correct password.
-func (g *webConfigGuard) isVerified(digest [sha256.Size]byte) bool {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	_, ok := g.verifiedPasswords[digest]
-	return ok
-}
-
-// markVerified caches the digest of a correct password. It clears the cache first if it is full.
-func (g *webConfigGuard) markVerified(digest [sha256.Size]byte) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if len(g.verifiedPasswords) >= maxCachedPasswords {
-		clear(g.verifiedPasswords)
-	}
-	g.verifiedPasswords[digest] = struct{}{}
 }

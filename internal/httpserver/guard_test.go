@@ -217,14 +217,14 @@ func TestGuardCachesOnlyCorrectPasswords(t *testing.T) {
 			t.Errorf("%s:%s: status %d, want %d", tt.user, tt.password, w.Code, tt.want)
 		}
 	}
-	if len(g.verifiedPasswords) != 1 {
-		t.Errorf("%d passwords remembered, want 1: only the right one", len(g.verifiedPasswords))
+	if len(g.verifiedPasswords.entries) != 1 {
+		t.Errorf("%d passwords remembered, want 1: only the right one", len(g.verifiedPasswords.entries))
 	}
 	for i := range maxCachedPasswords + 10 {
-		g.markVerified([32]byte{byte(i), byte(i >> 8)})
+		g.verifiedPasswords.Put([32]byte{byte(i), byte(i >> 8)}, struct{}{}, time.Now())
 	}
-	if len(g.verifiedPasswords) > maxCachedPasswords {
-		t.Errorf("%d passwords remembered", len(g.verifiedPasswords))
+	if len(g.verifiedPasswords.entries) > maxCachedPasswords {
+		t.Errorf("%d passwords remembered", len(g.verifiedPasswords.entries))
 	}
 }
 

@@ -6,12 +6,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"net/http"
 	"net/url"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"golang.org/x/time/rate"
@@ -38,11 +36,10 @@ type introspection struct {
 	now      func() time.Time
 	limiter  *rate.Limiter
 
-	mu    sync.Mutex // guards the fields below
-	cache map[[sha256.Size]byte]introspectionResult
+	cache Cache[[sha256.Size]byte, Caller] // by the hash of the token
 }
 
-// introspectionResult is a cached introspection response. Its caller is the zero Caller if the token is invalid.
+// introspectionResult is an introspection response. Its caller is the zero Caller if the token is invalid.
 type introspectionResult struct {
 	caller  Caller
 	expires time.Time
@@ -51,7 +48,7 @@ type introspectionResult struct {
 func newIntrospection(c config.Introspection, claims claimNames, now func() time.Time) *introspection {
 	return &introspection{
 		settings: c, claims: claims, client: newProviderClient(http.DefaultTransport), now: now,
-		limiter: rate.NewLimiter(introspectionRate, introspectionBurst), cache: map[[sha256.Size]byte]introspectionResult{},
+		limiter: rate.NewLimiter(introspectionRate, introspectionBurst), cache: Cache[[sha256.Size]byte, Caller]{Limit: maxCachedIntrospections},
 	}
 }
 
@@ -60,24 +57,23 @@ var errTokenInactive = errors.New("the token is not active")
 // verify returns the owner of the token.
 func (i *introspection) verify(ctx context.Context, token string) (Caller, error) {
 	hash := sha256.Sum256([]byte(token))
-	i.mu.Lock()
-	result, ok := i.cache[hash]
-	i.mu.Unlock()
-	if !ok || !i.now().Before(result.expires) {
+	caller, cached := i.cache.Get(hash, i.now())
+	if !cached {
 		if !i.limiter.Allow() {
 			return Caller{}, fmt.Errorf("%w: too many introspection requests", errProviderUnavailable)
 		}
-		var err error
-		result, err = i.request(ctx, token)
+		result, err := i.request(ctx, token)
 		if err != nil {
 			return Caller{}, fmt.Errorf("%w: %w", errProviderUnavailable, err)
 		}
-		i.store(hash, result)
+		caller = result.caller
+		i.cache.Put(hash, caller, result.expires)
 	}
-	if result.caller.Name == "" {
+
+	if caller.Name == "" {
 		return Caller{}, errTokenInactive
 	}
-	return result.caller, nil
+	return caller, nil
 }
 
 // request asks the introspection endpoint about token, bypassing the cache.
@@ -139,20 +135,4 @@ func (i *introspection) parseClaims(claims map[string]any) introspectionResult {
 func hasAudience(claim any, audience string) bool {
 	list, _ := claim.([]any)
 	return audience != "" && (claim == any(audience) || slices.Contains(list, any(audience)))
-}
-
-// store caches a response.
-func (i *introspection) store(hash [sha256.Size]byte, answer introspectionResult) {
-	i.mu.Lock()
-	defer i.mu.Unlock()
-	if len(i.cache) >= maxCachedIntrospections {
-		now := i.now()
-		maps.DeleteFunc(i.cache, func(_ [sha256.Size]byte, k introspectionResult) bool {
-			return !now.Before(k.expires) || k.caller.Name == ""
-		})
-		if len(i.cache) >= maxCachedIntrospections {
-			clear(i.cache)
-		}
-	}
-	i.cache[hash] = answer
 }

@@ -5,6 +5,7 @@ import (
 	"crypto/aes"
 	"crypto/cipher"
 	"crypto/rand"
+	"crypto/sha256"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
@@ -33,6 +34,10 @@ const (
 // loginTimeout is how long a login may take.
 const loginTimeout = 10 * time.Minute
 
+// maxSessions is the maximum number of sessions. When it is reached, a new login evicts the oldest session. Sessions
+// are kept in memory, so they are lost on restart.
+const maxSessions = 10_000
+
 var base64URL = base64.RawURLEncoding
 
 // Login implements browser login through an OpenID Connect provider. The browser stores only a session ID, in
@@ -45,9 +50,9 @@ type Login struct {
 	externalURL     *url.URL // public URL of etcd-monitor, without a path
 	prefix          string
 	client          *http.Client
-	exchangeLimiter *rate.Limiter // limits authorization code exchanges with the provider
-	aead            cipher.AEAD   // encrypts the cookie of a login in progress
-	sessions        *sessionStore
+	exchangeLimiter *rate.Limiter                    // limits authorization code exchanges with the provider
+	aead            cipher.AEAD                      // encrypts the cookie of a login in progress
+	sessions        Cache[[sha256.Size]byte, Caller] // by the hash of the ID, so that a memory dump reveals no sessions
 	now             func() time.Time
 }
 
@@ -68,7 +73,7 @@ func newLogin(c config.OIDC, external *url.URL, prefix string, p *provider, i *i
 	return &Login{
 		settings: c, provider: p, issuer: i, externalURL: &url.URL{Scheme: external.Scheme, Host: external.Host}, prefix: prefix,
 		client: newProviderClient(http.DefaultTransport), exchangeLimiter: rate.NewLimiter(5, 20), aead: seal,
-		sessions: newSessions(), now: now,
+		sessions: Cache[[sha256.Size]byte, Caller]{Limit: maxSessions}, now: now,
 	}
 }
 
@@ -88,7 +93,15 @@ func (l *Login) session(r *http.Request) Caller {
 	if err != nil {
 		return Caller{}
 	}
-	return l.sessions.find(c.Value, l.now())
+	caller, _ := l.sessions.Get(sha256.Sum256([]byte(c.Value)), l.now())
+	return caller
+}
+
+// newSession logs a user in, and returns the ID of the session.
+func (l *Login) newSession(caller Caller, lifetime time.Duration) string {
+	id := rand.Text() + rand.Text()
+	l.sessions.Put(sha256.Sum256([]byte(id)), caller, l.now().Add(lifetime))
+	return id
 }
 
 // isPublicPath reports whether path must be accessible without a login.
@@ -228,7 +241,7 @@ func (l *Login) Callback(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	l.setCookie(w, "session", l.sessions.create(caller, l.now(), l.settings.Session), l.settings.Session)
+	l.setCookie(w, "session", l.newSession(caller, l.settings.Session), l.settings.Session)
 	http.Redirect(w, r, a.To, http.StatusFound)
 	return nil
 }
@@ -285,7 +298,7 @@ func (l *Login) exchange(ctx context.Context, code string, a loginAttempt) (Call
 // End logs the user out. It deletes the session on the server, so copies of the cookie stop working too.
 func (l *Login) End(w http.ResponseWriter, r *http.Request) error {
 	if c, err := r.Cookie(l.cookieName("session")); err == nil {
-		l.sessions.end(c.Value)
+		l.sessions.Delete(sha256.Sum256([]byte(c.Value)))
 	}
 	l.setCookie(w, "session", "", 0)
 	return showNotice(w, http.StatusOK, loggedOutPage, l.prefix+LoginPath)

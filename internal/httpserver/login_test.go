@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto"
 	"crypto/ed25519"
+	"crypto/sha256"
 	"errors"
 	"io"
 	"log/slog"
@@ -227,13 +228,17 @@ func TestLoginRejectsWrongStateNonceOrAudience(t *testing.T) {
 
 func TestOldestSessionIsEvictedAtLimit(t *testing.T) {
 	t.Parallel()
-	s, now := newSessions(), time.Now()
-	first := s.create(Caller{Name: "first"}, now, time.Hour)
-	for i := range maxSessions {
-		s.create(Caller{Name: "x"}, now.Add(time.Duration(i+1)), time.Hour)
+	now := time.Now()
+	l := newLogin(config.OIDC{}, &url.URL{}, "", nil, nil, func() time.Time { return now })
+	first := l.newSession(Caller{Name: "first"}, time.Hour)
+	for range maxSessions {
+		now = now.Add(1)
+		l.newSession(Caller{Name: "x"}, time.Hour)
 	}
-	if len(s.byKey) != maxSessions || s.find(first, now).Name != "" {
-		t.Errorf("%d sessions, the first is %q", len(s.byKey), s.find(first, now).Name)
+
+	caller, found := l.sessions.Get(sha256.Sum256([]byte(first)), now)
+	if len(l.sessions.entries) != maxSessions || found {
+		t.Errorf("%d sessions, the first is %q", len(l.sessions.entries), caller.Name)
 	}
 }
 

@@ -130,7 +130,7 @@ func TestStreamEndsWhenCredentialsAreRevoked(t *testing.T) {
 	write(t, limited, users(t, "ann", "secret")+"rate_limit:\n  interval: 1h\n  burst: 1\n")
 	c := config.Identity{TokensFile: tokens, OIDC: config.OIDC{IssuerURL: "http://127.0.0.1:1", ClientID: "x", Login: true}}
 	auth := NewAuthenticator(c, "", slog.New(slog.DiscardHandler))
-	session := auth.login.sessions.create(Caller{Name: "eve", Method: ByOIDC, Known: true}, time.Now(), time.Hour)
+	session := auth.login.newSession(Caller{Name: "eve", Method: ByOIDC, Known: true}, time.Hour)
 	for name, tt := range map[string]struct {
 		o      Options
 		with   func(*http.Request)
@@ -143,7 +143,7 @@ func TestStreamEndsWhenCredentialsAreRevoked(t *testing.T) {
 			func(r *http.Request) {
 				r.AddCookie(&http.Cookie{Name: auth.login.cookieName("session"), Value: session})
 			},
-			func() { auth.login.sessions.end(session) },
+			func() { auth.login.sessions.Delete(sha256.Sum256([]byte(session))) },
 		},
 		"nothing is revoked": {Options{ConfigFile: limited}, func(r *http.Request) { r.SetBasicAuth("ann", "secret") }, nil},
 	} {

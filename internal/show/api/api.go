@@ -83,16 +83,27 @@ type Options struct {
 
 type api struct {
 	Options
-	startTime     time.Time
-	proxySlots    *proxySlots
-	probeHandlers sync.Map // http.Handler by cluster name
-	limits        *limits
-	cache         responseCache
-	eventStreams  *concurrencyLimiter // limits event streams
-	pageStreams   *concurrencyLimiter // limits page update streams, so that they cannot starve event streams
-	turns         *historyTurns
-	pageTurns     *historyTurns // separate, so that the API cannot delay the status page
-	scopes        *scopedHandlerCache
+	*shared
+
+	probeHandlers sync.Map                                   // http.Handler by cluster name
+	cache         httpserver.Cache[string, *encodedResponse] // by path and query
+}
+
+// shared is what all callers have in common, whichever clusters they may see.
+type shared struct {
+	startTime    time.Time
+	proxySlots   *proxySlots
+	limits       *limits
+	eventStreams *concurrencyLimiter // limits event streams
+	pageStreams  *concurrencyLimiter // limits page update streams, so that they cannot starve event streams
+	turns        *historyTurns
+	pageTurns    *historyTurns                          // separate, so that the API cannot delay the status page
+	scopes       httpserver.Cache[string, http.Handler] // by the names of the visible clusters
+}
+
+// withOptions returns an api that serves the data sources in o.
+func (s *shared) withOptions(o Options) *api {
+	return &api{Options: o, shared: s, cache: httpserver.Cache[string, *encodedResponse]{Limit: maxCacheEntries}}
 }
 
 // New returns the handler for all routes.
@@ -102,11 +113,13 @@ func newAPI(o Options) *api {
 	o.Settings.Timeout = cmp.Or(max(o.Settings.Timeout, 0), defaultTimeout)
 	o.Settings.MaxConcurrent = cmp.Or(max(o.Settings.MaxConcurrent, 0), defaultMaxConcurrent)
 
-	return &api{
-		Options: o, startTime: time.Now(), proxySlots: newProxySlots(), limits: newLimits(o.Settings),
-		eventStreams: newConcurrencyLimiter(o.Settings.MaxConcurrent), pageStreams: newConcurrencyLimiter(o.Settings.MaxConcurrent), scopes: &scopedHandlerCache{},
+	s := &shared{
+		startTime: time.Now(), proxySlots: newProxySlots(), limits: newLimits(o.Settings),
+		eventStreams: newConcurrencyLimiter(o.Settings.MaxConcurrent), pageStreams: newConcurrencyLimiter(o.Settings.MaxConcurrent),
 		turns: newHistoryTurns(o.Settings.Timeout), pageTurns: newHistoryTurns(o.Settings.Timeout),
 	}
+	s.scopes.Limit = maxScopes
+	return s.withOptions(o)
 }
 
 // UnauthenticatedPaths returns the paths that never need authentication, because they only show the state of
@@ -287,8 +300,8 @@ func (a *api) handler() http.Handler {
 	csrf.SetDenyHandler(a.errorsByPath(deny))
 
 	everything := csrf.Handler(a.withCallerScope(a.newMux()))
-	shared := withRequestID(withCORS(a.Settings.CORS, everything))
-	return a.withPrefix(splitByAPI(shared, everything))
+	forAPI := withRequestID(withCORS(a.Settings.CORS, everything))
+	return a.withPrefix(splitByAPI(forAPI, everything))
 }
 
 // errorsByPath wraps f so that its errors are sent as JSON on API paths and as plain text elsewhere.
@@ -327,7 +340,7 @@ func (a *api) reload(w http.ResponseWriter, _ *http.Request) error {
 	if err := a.Reload(); err != nil { // already logged
 		return &httpserver.Error{Status: http.StatusInternalServerError, Message: err.Error()}
 	}
-	a.cache.reset()
+	a.cache.Clear()
 	_, _ = fmt.Fprintln(w, "loaded")
 	return nil
 }

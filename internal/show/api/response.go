@@ -10,7 +10,6 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -30,7 +29,7 @@ type typedBody struct {
 func (a *api) cachedHandler(f func(*apiRequest) (any, error)) http.Handler {
 	return a.jsonErrors(func(w http.ResponseWriter, r *http.Request) error {
 		key := r.URL.Path + "?" + r.URL.RawQuery
-		if e, ok := a.cache.get(key); ok {
+		if e, ok := a.cache.Get(key, time.Now()); ok {
 			e.write(w, r)
 			return nil
 		}
@@ -48,8 +47,10 @@ func (a *api) cachedHandler(f func(*apiRequest) (any, error)) http.Handler {
 			return err
 		}
 
-		if !q.observedAt.IsZero() {
-			a.cache.put(key, e, q.observedAt)
+		isSmall := len(key) <= maxCacheKeyBytes && len(e.body) <= maxCachedBodyBytes
+		if isSmall && !q.observedAt.IsZero() {
+			freshFor := max(maxObservationAge-time.Since(q.observedAt), minCacheTime)
+			a.cache.Put(key, e, time.Now().Add(freshFor))
 		}
 		e.write(w, r)
 		return nil
@@ -64,8 +65,7 @@ func (a *api) jsonErrors(f func(http.ResponseWriter, *http.Request) error) http.
 // encodedResponse is a response body with its headers.
 type encodedResponse struct {
 	typedBody
-	etag    string
-	expires time.Time // when the cached response expires
+	etag string
 }
 
 var etagSeed = maphash.MakeSeed()
@@ -132,42 +132,6 @@ const (
 	// takes seconds, so responses would otherwise expire immediately.
 	minCacheTime = 100 * time.Millisecond
 )
-
-// responseCache caches encoded responses by path and query.
-type responseCache struct {
-	mu      sync.RWMutex // guards what follows
-	entries map[string]*encodedResponse
-}
-
-func (a *responseCache) get(key string) (*encodedResponse, bool) {
-	a.mu.RLock()
-	defer a.mu.RUnlock()
-	e, ok := a.entries[key]
-	return e, ok && time.Now().Before(e.expires)
-}
-
-func (a *responseCache) put(key string, e *encodedResponse, seen time.Time) {
-	if len(key) > maxCacheKeyBytes || len(e.body) > maxCachedBodyBytes {
-		return
-	}
-	e.expires = seen.Add(maxObservationAge)
-	if soon := time.Now().Add(minCacheTime); e.expires.Before(soon) {
-		e.expires = soon
-	}
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if a.entries == nil || len(a.entries) >= maxCacheEntries {
-		a.entries = map[string]*encodedResponse{}
-	}
-	a.entries[key] = e
-}
-
-// reset empties the cache. It is called when the configuration has changed.
-func (a *responseCache) reset() {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.entries = nil
-}
 
 // unknownField explains why a field of a response is null.
 type unknownField struct {

@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark"
@@ -25,13 +24,8 @@ import (
 // maxScopes is the maximum number of distinct sets of visible clusters for which a handler is cached.
 const maxScopes = 64
 
-// scopedHandlerCache caches the API handlers for callers that may not see every cluster. Each handler serves all routes,
-// but its data sources contain only the visible clusters, so no route can reveal another cluster or needs its
-// own check. Only gaps in the event IDs and a shared backup location reveal that other clusters exist.
-type scopedHandlerCache struct {
-	mu       sync.Mutex // guards what follows
-	handlers map[string]http.Handler
-}
+// scopeCacheTime can be long, because a handler does not become outdated.
+const scopeCacheTime = 24 * time.Hour
 
 // withCallerScope returns a handler that determines the caller's permissions and serves the API restricted to the
 // clusters that the caller may see.
@@ -59,24 +53,22 @@ func (a *api) visibleClusters(may *rights) (names []string) {
 	return names
 }
 
-// scopedHandler returns the api for a caller who may not see every cluster.
+// scopedHandler returns the api for a caller who may not see every cluster. It serves all routes, but its data
+// sources contain only the visible clusters, so no route can reveal another cluster or needs its own check. Only
+// gaps in the event IDs and a shared backup location reveal that other clusters exist.
 func (a *api) scopedHandler(may *rights) http.Handler {
-	names, visible := a.visibleClusters(may), clusterSet{}
+	names := a.visibleClusters(may)
+	key := strings.Join(names, "\n")
+	if h, ok := a.scopes.Get(key, time.Now()); ok {
+		return h
+	}
+
+	visible := clusterSet{}
 	for _, name := range names {
 		visible[name] = true
 	}
-
-	key := strings.Join(names, "\n")
-	a.scopes.mu.Lock()
-	defer a.scopes.mu.Unlock()
-	if h, ok := a.scopes.handlers[key]; ok {
-		return h
-	}
-	if a.scopes.handlers == nil || len(a.scopes.handlers) >= maxScopes {
-		a.scopes.handlers = map[string]http.Handler{}
-	}
 	h := a.restrictedTo(visible).newMux()
-	a.scopes.handlers[key] = h
+	a.scopes.Put(key, h, time.Now().Add(scopeCacheTime))
 	return h
 }
 
@@ -100,10 +92,7 @@ func (a *api) restrictedTo(visible clusterSet) *api {
 		}
 		return name
 	}
-	return &api{
-		Options: o, startTime: a.startTime, proxySlots: a.proxySlots, limits: a.limits, scopes: a.scopes,
-		eventStreams: a.eventStreams, pageStreams: a.pageStreams, turns: a.turns, pageTurns: a.pageTurns,
-	}
+	return a.withOptions(o)
 }
 
 // clusterSet is the set of clusters that a caller may see.
