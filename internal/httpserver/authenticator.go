@@ -1,11 +1,10 @@
 package httpserver
 
 import (
-	"bytes"
 	"context"
+	"crypto"
 	"crypto/sha256"
 	"errors"
-	"fmt"
 	"log/slog"
 	"net/http"
 	"strings"
@@ -15,7 +14,6 @@ import (
 
 	"github.com/coreos/go-oidc/v3/oidc"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
@@ -27,9 +25,9 @@ type Authenticator struct {
 	now        func() time.Time
 	fileErrors fileErrors
 
-	staticTokens  atomic.Pointer[staticTokens] // this field and those below are nil if not configured
-	issuers       []*issuer                    // JWT verifiers for the OIDC provider and for the public key file
-	introspection *introspection               // verifies tokens that no configured issuer has signed
+	staticTokens  atomic.Pointer[parsedFile[staticTokens]] // this field and those below are nil if not configured
+	issuers       []*issuer                                // JWT verifiers for the OIDC provider and for the public key file
+	introspection *introspection                           // verifies tokens that no configured issuer has signed
 	login         *Login
 }
 
@@ -54,14 +52,12 @@ func NewAuthenticator(c config.Identity, prefix string, log *slog.Logger) *Authe
 			person := *bearer
 			person.audience = c.OIDC.ClientID
 			a.login = newLogin(c.OIDC, c.ExternalURL, prefix, provider, &person, now)
-			a.login.outages = a.outages
 		}
 	}
 
 	if c.JWT.PublicKeyFile != "" {
-		file := &keyFile{path: c.JWT.PublicKeyFile}
 		a.issuers = append(a.issuers, &issuer{
-			method: ByJWT, keys: file.keySet, claims: claims, name: c.JWT.Issuer, audience: c.JWT.Audience,
+			method: ByJWT, keys: keysFromFile(c.JWT.PublicKeyFile), claims: claims, name: c.JWT.Issuer, audience: c.JWT.Audience,
 			algorithms: c.JWT.Algorithms, leeway: c.Leeway, maxLifetime: c.MaxLifetime, now: now,
 		})
 	}
@@ -79,7 +75,7 @@ func (a *Authenticator) SetTokensFile(path string) {
 		a.staticTokens.Store(nil)
 		return
 	}
-	a.staticTokens.Store(&staticTokens{path: path})
+	a.staticTokens.Store(&parsedFile[staticTokens]{name: "tokens file", path: path, parse: parseStaticTokens})
 }
 
 func (a *Authenticator) hasMethods() bool {
@@ -137,14 +133,13 @@ func (a *Authenticator) identify(r *http.Request) (Caller, *Error) {
 
 // verifyBearer verifies a bearer token by trying each configured method in turn.
 func (a *Authenticator) verifyBearer(ctx context.Context, token string) (Caller, error) {
-	if tokens := a.staticTokens.Load(); tokens != nil {
-		caller, err := tokens.find(token)
-		newlyFailed := a.fileErrors.record(tokens.path, err)
-		if newlyFailed {
-			a.log.Error("cannot load the tokens file, rejecting all static tokens", "file", tokens.path, "err", err)
+	if file := a.staticTokens.Load(); file != nil {
+		tokens, err := file.read()
+		if newlyFailed := a.fileErrors.record(file.path, err); newlyFailed {
+			a.log.Error("cannot load the tokens file, rejecting all static tokens", "file", file.path, "err", err)
 		}
-		if err == nil && caller.Name != "" {
-			return caller, nil
+		if t, found := tokens[sha256.Sum256([]byte(token))]; found && err == nil {
+			return Caller{Name: t.Name, Method: ByToken, Groups: t.Groups}, nil
 		}
 	}
 
@@ -177,50 +172,23 @@ func (u *fileErrors) record(path string, err error) bool {
 	return err != nil && was != true
 }
 
-// staticTokens holds the tokens from the tokens file, which is parsed again when it changes. If the file is
-// invalid, all of its tokens are rejected.
-type staticTokens struct {
-	path string
+// staticTokens holds the tokens of the tokens file. They are looked up by hash, so the timing reveals nothing about them.
+type staticTokens map[[sha256.Size]byte]config.Token
 
-	mu     sync.Mutex // guards the fields below
-	text   []byte     // file content that was last parsed; nil before the first read
-	byHash map[[sha256.Size]byte]config.Token
+func parseStaticTokens(text []byte) (staticTokens, error) {
+	list, err := config.ParseTokens(text)
+	tokens := staticTokens{}
+	for _, t := range list {
+		tokens[t.Hash] = t
+	}
+	return tokens, err
 }
 
-// find returns the owner of a token, or the zero Caller if the token is not in the file. Tokens are looked up
-// by hash, so the timing reveals nothing about them.
-func (s *staticTokens) find(token string) (Caller, error) {
-	text, err := textfile.ReadRegular(s.path, config.MaxFile)
-	if err != nil {
-		return Caller{}, err
+// keysFromFile returns a function that returns the current public keys in a file.
+func keysFromFile(path string) func(context.Context) (oidc.KeySet, error) {
+	file := &parsedFile[[]crypto.PublicKey]{name: "public key file", path: path, parse: config.ParsePublicKeys}
+	return func(context.Context) (oidc.KeySet, error) {
+		keys, err := file.read()
+		return &oidc.StaticKeySet{PublicKeys: keys}, err
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.text == nil || !bytes.Equal(text, s.text) {
-		list, err := config.ParseTokens(text)
-		if err != nil {
-			return Caller{}, err
-		}
-		s.text, s.byHash = text, map[[sha256.Size]byte]config.Token{}
-		for _, t := range list {
-			s.byHash[t.Hash] = t
-		}
-	}
-	t := s.byHash[sha256.Sum256([]byte(token))]
-	return Caller{Name: t.Name, Method: ByToken, Groups: t.Groups}, nil
-}
-
-// keyFile is a file of public keys, which is read again when it changes.
-type keyFile struct{ path string }
-
-func (f *keyFile) keySet(context.Context) (oidc.KeySet, error) {
-	text, err := textfile.ReadRegular(f.path, config.MaxFile)
-	if err != nil {
-		return nil, err
-	}
-	keys, err := config.ParsePublicKeys(text)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", f.path, err)
-	}
-	return &oidc.StaticKeySet{PublicKeys: keys}, nil
 }

@@ -100,16 +100,14 @@ func FuzzWebConfig(f *testing.F) {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		file := &configFile{path: path}
-		c, err := file.read()
-		purpose := file.checkNotEmpty()
+		c, err := webConfigAt(path).read()
 		if err != nil {
 			if web.Validate(path) == nil {
 				t.Errorf("%q: only we reject it: %v", text, err)
 			}
 			return
 		}
-		if p := requirementsOf(c); p.users != (len(c.Users) > 0) || purpose == nil && strings.TrimSpace(text) == "" {
+		if p := requirementsOf(c); p.users != (len(c.Users) > 0) || c.lacks == "" && strings.TrimSpace(text) == "" {
 			t.Errorf("%q requires %+v", text, p)
 		}
 	})

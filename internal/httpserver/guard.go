@@ -12,7 +12,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/prometheus/exporter-toolkit/web"
 	"golang.org/x/crypto/bcrypt"
 	"golang.org/x/time/rate"
 )
@@ -25,7 +24,7 @@ import (
 // Certificates are checked for each request, not only in the handshake, because resumed
 // TLS sessions skip that check.
 type webConfigGuard struct {
-	file    *configFile
+	file    *parsedFile[*webConfig]
 	log     *slog.Logger
 	limiter *rate.Limiter // nil if there is no rate limit
 
@@ -53,7 +52,7 @@ type clientRequirements struct {
 }
 
 // requirementsOf returns the client requirements in the web configuration c.
-func requirementsOf(c *web.Config) clientRequirements {
+func requirementsOf(c *webConfig) clientRequirements {
 	p := clientRequirements{
 		users: len(c.Users) > 0,
 		tls:   c.TLSConfig.IsEnabled(),
@@ -75,7 +74,7 @@ func (p clientRequirements) merge(q clientRequirements) clientRequirements {
 
 // newGuard validates the web configuration file at path and records its initial requirements.
 func newGuard(path string, log *slog.Logger) (*webConfigGuard, error) {
-	file := &configFile{path: path}
+	file := webConfigAt(path)
 	c, err := file.read()
 	if err != nil {
 		return nil, err
@@ -83,8 +82,9 @@ func newGuard(path string, log *slog.Logger) (*webConfigGuard, error) {
 	if err := checkConfig(c); err != nil {
 		return nil, fmt.Errorf("web configuration %s: %w", path, err)
 	}
-	if err := file.checkNotEmpty(); err != nil {
-		return nil, err
+	if c.lacks != "" {
+		return nil, fmt.Errorf("web configuration %s %s, so it would not protect the server: "+
+			"complete the file, or omit --web.config.file to run without protection", path, c.lacks)
 	}
 	g := &webConfigGuard{file: file, log: log, required: requirementsOf(c)}
 	g.verifiedPasswords.Limit = maxCachedPasswords
@@ -184,7 +184,7 @@ func (g *webConfigGuard) logStatusChange(status int, err error) {
 }
 
 // hasRequiredCert reports whether the client presented the certificate that c requires.
-func hasRequiredCert(c *web.Config, p clientRequirements, r *http.Request) bool {
+func hasRequiredCert(c *webConfig, p clientRequirements, r *http.Request) bool {
 	if r.TLS == nil {
 		return true // no certificate is required, as checkNotWeakened has confirmed
 	}
@@ -212,7 +212,7 @@ func certificateName(c *x509.Certificate) string {
 
 // checkPassword reports whether the password of the user is correct. It takes the same time for
 // users that do not exist, so that the time does not reveal which users do.
-func (g *webConfigGuard) checkPassword(c *web.Config, user, password string) bool {
+func (g *webConfigGuard) checkPassword(c *webConfig, user, password string) bool {
 	hash, exists := c.Users[user]
 	if !exists {
 		for _, hash = range c.Users { // for an unknown user, compare with any user's hash to take the same time

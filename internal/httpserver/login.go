@@ -43,7 +43,6 @@ var base64URL = base64.RawURLEncoding
 // Login implements browser login through an OpenID Connect provider. The browser stores only a session ID, in
 // a cookie that scripts cannot read.
 type Login struct {
-	outages         *outageLogger
 	settings        config.OIDC
 	provider        *provider
 	issuer          *issuer
@@ -57,9 +56,7 @@ type Login struct {
 }
 
 func newLogin(c config.OIDC, external *url.URL, prefix string, p *provider, i *issuer, now func() time.Time) *Login {
-	if external == nil {
-		external = &url.URL{Scheme: "https"} // happens only in tests, because the configuration requires a URL for login
-	}
+
 	key := make([]byte, 32)
 	_, _ = rand.Read(key) // crypto/rand.Read never fails
 	block, err := aes.NewCipher(key)
@@ -260,7 +257,7 @@ func (l *Login) exchangeError(err error) *Error {
 	case status >= http.StatusInternalServerError, status == http.StatusTooManyRequests:
 		return providerUnavailableError(cause)
 	case status != http.StatusBadRequest: // anyone can cause a 400 by sending a wrong code
-		l.outages.report(cause)
+		l.provider.outages.report(cause)
 	}
 	return &Error{Status: http.StatusForbidden, Message: "the login provider rejected the login", Err: cause}
 }
@@ -282,13 +279,12 @@ func (l *Login) exchange(ctx context.Context, code string, a loginAttempt) (Call
 	}
 	raw, _ := token.Extra("id_token").(string)
 	caller, err := l.issuer.verify(ctx, raw, a.Nonce)
-	if errors.Is(err, errProviderUnavailable) {
+	switch {
+	case errors.Is(err, errProviderUnavailable):
 		return Caller{}, providerUnavailableError(err)
-	}
-	if errors.Is(err, errEmailUnverified) {
+	case errors.Is(err, errEmailUnverified):
 		return Caller{}, &Error{Status: http.StatusForbidden, Message: errEmailUnverified.Error()}
-	}
-	if err != nil {
+	case err != nil:
 		return Caller{}, &Error{Status: http.StatusForbidden, Message: "the login provider returned an invalid token", Err: err}
 	}
 	caller.Known = true

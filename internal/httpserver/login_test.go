@@ -36,6 +36,7 @@ func loginServer(t *testing.T, c config.Identity) (s *served, a *Authenticator, 
 	web := filepath.Join(dir, "web.yml")
 	write(t, web, "tls_server_config:\n  cert_file: server.pem\n  key_file: server-key.pem\n")
 	c.OIDC.Login = true
+	c.ExternalURL = &url.URL{Scheme: "https"}
 	a = NewAuthenticator(c, "", slog.New(slog.DiscardHandler))
 	mux := http.NewServeMux()
 	log := slog.New(slog.DiscardHandler)
@@ -264,6 +265,7 @@ func FuzzReturn(f *testing.F) {
 // panic.
 func FuzzAuthorization(f *testing.F) {
 	c := config.Identity{UserClaim: "sub", GroupsClaim: "a.b", OIDC: config.OIDC{IssuerURL: "http://127.0.0.1:1", ClientID: "x", Login: true, Algorithms: []string{"RS256"}}}
+	c.ExternalURL = &url.URL{Scheme: "https"}
 	a := NewAuthenticator(c, "", slog.New(slog.DiscardHandler))
 	f.Add("Bearer a.b.c", "x")
 	f.Add("Bearer e30.eyJpc3MiOiJodHRwOi8vMTI3LjAuMC4xOjEifQ.e30", "")

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// outageLogger logs failed requests to an identity provider. A nil *outageLogger logs nothing.
+// outageLogger logs failed requests to an identity provider.
 type outageLogger struct {
 	log *slog.Logger
 	// throttle rate-limits the log messages, because anyone can trigger them by sending a token.
@@ -23,7 +23,7 @@ func newOutageLogger(log *slog.Logger) *outageLogger {
 }
 
 func (o *outageLogger) report(err error) {
-	if o == nil || errors.Is(err, context.Canceled) {
+	if errors.Is(err, context.Canceled) {
 		return
 	}
 	// Truncate the error, because it may contain a whole response body.

@@ -51,7 +51,6 @@ type Options struct {
 	// WriteTimeout limits the duration of a whole request, including its handler. It must exceed the longest
 	// scrape, or responses for slow clusters are cut off.
 	WriteTimeout   time.Duration // 0 means 35 s
-	ShutdownGrace  time.Duration // time for running requests to finish at shutdown; 0 means 10 s
 	MaxConnections int           // total for all listeners (see connLimiter); 0 means 2048 or half the open file limit, whichever is lower
 }
 
@@ -62,8 +61,8 @@ const (
 	maxHeaderBytes        = 32 << 10
 	maxStreams            = 64               // concurrent requests per HTTP/2 connection
 	defaultWriteTimeout   = 35 * time.Second // scrapes may take up to 30 s
-	defaultShutdownGrace  = 10 * time.Second
-	defaultMaxConnections = 2048 // enough for 200 scrapes per second that each take ten seconds
+	shutdownGrace         = 10 * time.Second // time for running requests to finish at shutdown
+	defaultMaxConnections = 2048             // enough for 200 scrapes per second that each take ten seconds
 )
 
 // Server serves one handler on one or more listeners until it is stopped.
@@ -115,7 +114,6 @@ func newUnboundServer(o Options, h http.Handler, logger *slog.Logger) (*Server, 
 		}
 	}
 
-	o.ShutdownGrace = cmp.Or(o.ShutdownGrace, defaultShutdownGrace)
 	s := &Server{
 		opts: o, log: logger, next: h, inFlight: inFlight{changed: sync.NewCond(new(sync.Mutex))},
 		conns:            newConnLimiter(cmp.Or(o.MaxConnections, maxConnectionsFor(maxFiles()))),
@@ -217,27 +215,23 @@ func (s *Server) Close() {
 func (s *Server) Run(ctx context.Context) error {
 	defer s.Close()
 	s.log.Info("serving HTTP", "tls", s.tlsEnabled)
-	ended := make(chan error, len(s.listeners))
-	for _, l := range s.listeners {
-		go func() { ended <- s.serve(l) }()
+	ctx, giveUp := context.WithCancel(ctx)
+	defer giveUp()
+	var serving sync.WaitGroup
+	failures := make([]error, len(s.listeners))
+	for i, l := range s.listeners {
+		serving.Go(func() {
+			if err := s.serve(l); !errors.Is(err, http.ErrServerClosed) {
+				failures[i] = fmt.Errorf("serve HTTP: %w", err)
+				giveUp()
+			}
+		})
 	}
 
-	var failed []error
-	running := len(s.listeners)
-	select {
-	case <-ctx.Done():
-	case err := <-ended: // before shutdown, serve returns only on an error
-		failed = append(failed, fmt.Errorf("serve HTTP: %w", err))
-		running--
-	}
-
-	failed = append(failed, s.shutdown(context.WithoutCancel(ctx)))
-	for range running {
-		if err := <-ended; err != nil && !errors.Is(err, http.ErrServerClosed) {
-			failed = append(failed, fmt.Errorf("serve HTTP: %w", err))
-		}
-	}
-	return errors.Join(failed...)
+	<-ctx.Done()
+	err := s.shutdown(context.WithoutCancel(ctx))
+	serving.Wait()
+	return errors.Join(append(failures, err)...)
 }
 
 // serve accepts connections until the server is shut down.
@@ -250,7 +244,7 @@ func (s *Server) serve(l net.Listener) error {
 
 // shutdown stops the server and waits for all handlers to return. It aborts requests that outlast the grace period.
 func (s *Server) shutdown(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, s.opts.ShutdownGrace)
+	ctx, cancel := context.WithTimeout(ctx, shutdownGrace)
 	defer cancel()
 	s.log.Debug("stopping the HTTP server", "in_flight", s.inFlight.count())
 	s.stop()
@@ -263,7 +257,7 @@ func (s *Server) shutdown(ctx context.Context) error {
 	if cut == 0 {
 		return nil
 	}
-	return fmt.Errorf("stop the HTTP server: %d requests cut off after %s", cut, s.opts.ShutdownGrace)
+	return fmt.Errorf("stop the HTTP server: %d requests cut off after %s", cut, shutdownGrace)
 }
 
 // defaultHeaders are sent with every response unless the handler or the web configuration overrides them. The status

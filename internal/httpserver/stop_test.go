@@ -49,7 +49,7 @@ func TestShutdownWaitsForRequests(t *testing.T) {
 		select {
 		case err := <-stopped:
 			t.Fatalf("Run returned %v with a request running", err)
-		case <-time.After(defaultShutdownGrace - time.Second):
+		case <-time.After(shutdownGrace - time.Second):
 		}
 		close(release)
 		if a := <-answered; a.err != nil || a.body != "complete" {
@@ -80,7 +80,7 @@ func TestShutdownAbortsRequestsAfterGracePeriod(t *testing.T) {
 			t.Errorf("Run returned %v", err)
 		}
 		<-ended // its context was cancelled
-		if took := time.Since(began); took != defaultShutdownGrace {
+		if took := time.Since(began); took != shutdownGrace {
 			t.Errorf("it was cut off after %v", took)
 		}
 	})

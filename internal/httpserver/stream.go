@@ -52,7 +52,7 @@ func Stream(w http.ResponseWriter, r *http.Request, send func(ctx context.Contex
 	}
 
 	s := &stream{w: w, control: http.NewResponseController(w), timeout: timeout}
-	if err := s.flush(); err != nil { // send the headers now, so that the client sees that it is connected
+	if _, err := s.Write(nil); err != nil { // send the headers now, so that the client sees that it is connected
 		return fmt.Errorf("start the response stream: %w", err)
 	}
 	// Restore the deadline for the final bytes that net/http writes after the handler returns.
@@ -81,7 +81,8 @@ type stream struct {
 	timeout time.Duration
 }
 
-// Write implements io.Writer.
+// Write implements io.Writer. It removes the deadline until the next write, because an expired deadline would end an
+// HTTP/2 stream.
 func (s *stream) Write(b []byte) (int, error) {
 	if err := s.control.SetWriteDeadline(time.Now().Add(s.timeout)); err != nil {
 		return 0, err
@@ -90,17 +91,8 @@ func (s *stream) Write(b []byte) (int, error) {
 	if err != nil {
 		return n, err
 	}
-	return n, s.flush()
-}
-
-// flush sends what was written, and removes the deadline until the next write, because an
-// expired deadline would end an HTTP/2 stream.
-func (s *stream) flush() error {
-	if err := s.control.SetWriteDeadline(time.Now().Add(s.timeout)); err != nil {
-		return err
-	}
 	if err := s.control.Flush(); err != nil {
-		return err
+		return n, err
 	}
-	return s.control.SetWriteDeadline(time.Time{})
+	return n, s.control.SetWriteDeadline(time.Time{})
 }

@@ -9,6 +9,7 @@ import (
 	"io"
 	"log/slog"
 	"net/http"
+	"net/url"
 	"path/filepath"
 	"testing"
 	"time"
@@ -129,6 +130,7 @@ func TestStreamEndsWhenCredentialsAreRevoked(t *testing.T) {
 	limited := filepath.Join(dir, "limited.yml")
 	write(t, limited, users(t, "ann", "secret")+"rate_limit:\n  interval: 1h\n  burst: 1\n")
 	c := config.Identity{TokensFile: tokens, OIDC: config.OIDC{IssuerURL: "http://127.0.0.1:1", ClientID: "x", Login: true}}
+	c.ExternalURL = &url.URL{Scheme: "https"}
 	auth := NewAuthenticator(c, "", slog.New(slog.DiscardHandler))
 	session := auth.login.newSession(Caller{Name: "eve", Method: ByOIDC, Known: true}, time.Hour)
 	for name, tt := range map[string]struct {

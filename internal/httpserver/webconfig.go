@@ -22,55 +22,45 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
-// configFile is exporter-toolkit's web configuration file. The toolkit exports no function
-// to read it, so this code must be consistent with web.Validate.
-type configFile struct {
-	path string
+// webConfig is the content of exporter-toolkit's web configuration file.
+type webConfig struct {
+	web.Config
 
-	mu     sync.Mutex // guards the fields below
-	text   []byte     // file content that config was parsed from
-	config *web.Config
+	lacks string // why a file that should protect the server does not; "" if there is no such reason
 }
 
-// read returns the current content of the file. The result is shared: do not change it.
-func (f *configFile) read() (*web.Config, error) {
-	text, err := textfile.ReadRegular(f.path, config.MaxFile) // read again for every request
-	if err != nil {
-		return nil, fmt.Errorf("web configuration: %w", err)
-	}
-
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if f.config != nil && bytes.Equal(text, f.text) {
-		return f.config, nil
-	}
-
+// parseWebConfig parses the file at path. The toolkit exports no function for that, so this code must be
+// consistent with web.Validate.
+func parseWebConfig(path string, text []byte) (*webConfig, error) {
 	// The toolkit's parser gives no position for most syntax errors. Ours does, but it is also stricter.
 	if _, err := config.ParseYAMLDocuments(text, 1); err != nil && !isValidForToolkit(text) {
 		line, column, message := config.DescribeYAMLError(text, err)
-		return nil, fmt.Errorf("web configuration %s: line %d, column %d: %s", f.path, line, column, message)
+		return nil, fmt.Errorf("line %d, column %d: %s", line, column, message)
 	}
 	if err := config.CheckExpansion(text); err != nil {
-		return nil, fmt.Errorf("web configuration %s: %w", f.path, err)
+		return nil, err
 	}
 
-	c := &web.Config{
+	c := web.Config{
 		TLSConfig:  web.TLSConfig{MinVersion: tls.VersionTLS12, MaxVersion: tls.VersionTLS13},
 		HTTPConfig: web.HTTPConfig{HTTP2: true},
 	}
-	if err := yaml.UnmarshalStrict(text, c); err != nil {
-		return nil, fmt.Errorf("web configuration %s: %s", f.path, config.RedactYAMLError(err.Error()))
+	var sections map[string]any
+	if err := cmp.Or(yaml.UnmarshalStrict(text, &c), yaml.Unmarshal(text, &sections)); err != nil {
+		return nil, errors.New(config.RedactYAMLError(err.Error()))
 	}
-	if err := config.CheckMisleadingChars(text); err != nil {
-		return nil, fmt.Errorf("web configuration %s: %w", f.path, err)
-	}
-	if err := checkHeaders(c.HTTPConfig.Header); err != nil {
-		return nil, fmt.Errorf("web configuration %s: %w", f.path, err)
+	if err := cmp.Or(config.CheckMisleadingChars(text), checkHeaders(c.HTTPConfig.Header)); err != nil {
+		return nil, err
 	}
 
-	c.TLSConfig.SetDirectory(filepath.Dir(f.path))
-	f.text, f.config = text, c
-	return c, nil
+	c.TLSConfig.SetDirectory(filepath.Dir(path))
+	return &webConfig{Config: c, lacks: missingProtection(sections)}, nil
+}
+
+// webConfigAt returns the web configuration file at path.
+func webConfigAt(path string) *parsedFile[*webConfig] {
+	parse := func(text []byte) (*webConfig, error) { return parseWebConfig(path, text) }
+	return &parsedFile[*webConfig]{name: "web configuration", path: path, parse: parse}
 }
 
 // isValidForToolkit reports whether the toolkit's parser accepts the syntax of the whole text. The toolkit itself
@@ -86,7 +76,7 @@ func isValidForToolkit(text []byte) bool {
 
 // checkConfig applies the same checks as web.Validate, except that it accepts certificate and key files
 // regardless of the encoding that an editor has saved them in.
-func checkConfig(c *web.Config) error {
+func checkConfig(c *webConfig) error {
 	for name, hash := range c.Users {
 		if _, err := bcrypt.Cost([]byte(hash)); err != nil {
 			return fmt.Errorf("invalid password hash for user %q: %w", name, err)
@@ -134,37 +124,21 @@ func tlsConfig(c web.TLSConfig) (*tls.Config, error) {
 	return settings, nil
 }
 
-// checkNotEmpty rejects a file that should protect the server but does not: an empty file,
-// for example after a failed deployment, or one with an empty section for users or
-// certificates. A file that only sets headers is valid.
-func (f *configFile) checkNotEmpty() error {
-	text, err := textfile.ReadRegular(f.path, config.MaxFile)
-	if err != nil {
-		return fmt.Errorf("web configuration: %w", err)
+// missingProtection describes a file that should protect the server but does not: an empty file, for example after a
+// failed deployment, or one with an empty section for users or certificates. A file that only sets headers is valid.
+func missingProtection(sections map[string]any) string {
+	if value, ok := sections["tls_server_config"]; ok && isEmptySection(value) {
+		return "has no certificate under tls_server_config"
 	}
-	var sections map[string]any
-	if err := yaml.Unmarshal(text, &sections); err != nil {
-		return fmt.Errorf("web configuration %s: %s", f.path, config.RedactYAMLError(err.Error()))
+	if value, ok := sections["basic_auth_users"]; ok && isEmptySection(value) {
+		return "has no user under basic_auth_users"
 	}
 
-	lacks := ""
-	for _, section := range []struct{ name, entries string }{
-		{"basic_auth_users", "user"}, {"tls_server_config", "certificate"},
-	} {
-		if value, ok := sections[section.name]; ok && isEmptySection(value) {
-			lacks = fmt.Sprintf("has no %s under %s", section.entries, section.name)
-		}
-	}
 	maps.DeleteFunc(sections, func(_ string, value any) bool { return isEmptySection(value) })
-	if lacks == "" && len(sections) == 0 {
-		lacks = "is empty"
+	if len(sections) == 0 {
+		return "is empty"
 	}
-
-	if lacks == "" {
-		return nil
-	}
-	return fmt.Errorf("web configuration %s %s, so it would not protect the server: "+
-		"complete the file, or omit --web.config.file to run without protection", f.path, lacks)
+	return ""
 }
 
 // isEmptySection reports whether a YAML section is empty.

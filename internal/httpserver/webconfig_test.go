@@ -30,7 +30,7 @@ func TestWebConfigParsingMatchesExporterToolkit(t *testing.T) {
 	for _, text := range texts {
 		path := filepath.Join(t.TempDir(), "web.yml")
 		write(t, path, text)
-		_, err := (&configFile{path: path}).read()
+		_, err := webConfigAt(path).read()
 		theirs := web.Validate(path)
 		if (err == nil) != (theirs == nil) {
 			t.Errorf("%q: our error is %v, that of the toolkit %v", text, err, theirs)

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -148,7 +149,7 @@ func closed(t *testing.T, alter ...func(*Options)) (http.Handler, *Options) {
 	events := store.NewEvents(0, time.Now(), nil)
 	events.Add(store.Event{Type: store.MemberDown, Severity: store.Info, Cluster: "lab"}, store.Event{Type: store.MemberDown, Severity: store.Info, Cluster: "hidden"},
 		store.Event{Type: store.ConfigReloaded, Severity: store.Info, Message: "with hidden"})
-	login := httpserver.NewAuthenticator(config.Identity{OIDC: config.OIDC{IssuerURL: "http://127.0.0.1:1", ClientID: "x", Login: true}}, "", slog.New(slog.DiscardHandler)).Login()
+	login := httpserver.NewAuthenticator(config.Identity{ExternalURL: &url.URL{Scheme: "https"}, OIDC: config.OIDC{IssuerURL: "http://127.0.0.1:1", ClientID: "x", Login: true}}, "", slog.New(slog.DiscardHandler)).Login()
 	var used *Options
 	h := serve(t, &stub{views: []fleet.View{seen("hidden"), seen("lab")}}, append([]func(*Options){func(o *Options) {
 		o.Access, o.Events, o.Benchmarks, o.Alertmanager, o.Login = closedAccess, events, bothRuns{}, bothSilenced{}, login
