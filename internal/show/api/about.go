@@ -31,13 +31,13 @@ func (a *api) health(w http.ResponseWriter, r *http.Request) error {
 	if !a.Fleet.Ready() {
 		status = "degraded" // not every cluster has been observed yet
 	}
-	e, err := encode(struct {
-		Status    string    `json:"status"`
-		Service   string    `json:"service"`
-		Version   string    `json:"version"`
-		Uptime    float64   `json:"uptime_seconds"`
-		Timestamp time.Time `json:"timestamp"`
-	}{status, "etcd-monitor-api", version.Version, time.Since(a.startTime).Truncate(time.Second).Seconds(), toUTCMillis(time.Now())})
+	e, err := encode(object{
+		known("status", status),
+		known("service", "etcd-monitor-api"),
+		known("version", version.Version),
+		known("uptime_seconds", time.Since(a.startTime).Truncate(time.Second).Seconds()),
+		known("timestamp", toUTCMillis(time.Now())),
+	})
 	if err != nil {
 		return err
 	}
@@ -46,55 +46,38 @@ func (a *api) health(w http.ResponseWriter, r *http.Request) error {
 }
 
 func (a *api) version(*apiRequest) (any, error) {
-	hash := ""
-	if f := a.Configuration(); f != nil {
-		hash = f.Hash()
+	answer := object{
+		known("version", version.Version),
+		known("revision", version.GetRevision()),
+		known("build_date", version.BuildDate),
+		known("go_version", version.GoVersion),
+		known("platform", runtime.GOOS+"/"+runtime.GOARCH),
 	}
-	return struct {
-		Version   string `json:"version"`
-		Revision  string `json:"revision"`
-		BuildDate string `json:"build_date"`
-		GoVersion string `json:"go_version"`
-		Platform  string `json:"platform"`
-		Hash      string `json:"configuration_hash,omitempty"`
-	}{version.Version, version.GetRevision(), version.BuildDate, version.GoVersion, runtime.GOOS + "/" + runtime.GOARCH, hash}, nil
-}
-
-// setting is one configuration value and where it was set.
-type setting struct {
-	Key    string `json:"key"`
-	Value  string `json:"value"`
-	Origin string `json:"origin"`
+	if f := a.Configuration(); f != nil {
+		answer = append(answer, known("configuration_hash", f.Hash()))
+	}
+	return answer, nil
 }
 
 // configuration returns the active configuration, with secrets masked.
 func (a *api) configuration(*apiRequest) (any, error) {
-	list := []setting{}
+	list := []object{}
 	if f := a.Configuration(); f != nil {
 		for _, v := range f.Values() {
-			list = append(list, setting{v.Key, v.Text, v.Origin.String()})
+			list = append(list, object{known("key", v.Key), known("value", v.Text), known("origin", v.Origin.String())})
 		}
 	}
-	return struct {
-		Settings []setting `json:"settings"`
-	}{list}, nil
+	return object{known("settings", list)}, nil
 }
 
-// threshold is an alert threshold used by the bundled rules.
-type threshold struct {
-	Name   string  `json:"name"` // as in etcd_monitor_threshold
-	Value  float64 `json:"value"`
-	Origin string  `json:"origin"`
-}
-
+// thresholds returns the alert thresholds that the bundled rules use, named as in etcd_monitor_threshold.
 func (a *api) thresholds(_ *apiRequest, view *fleet.View) (any, error) {
 	var origins map[string]config.Origin
 	if f := a.Configuration(); f != nil {
 		origins = f.ThresholdOrigins(view.Verdict.Cluster)
 	}
-	list := lists.MapNonNil(view.Thresholds, func(t config.Threshold) threshold { return threshold{t.Name, t.Value, origins[t.Name].String()} })
-	return struct {
-		Cluster    string      `json:"cluster"`
-		Thresholds []threshold `json:"thresholds"`
-	}{view.Verdict.Cluster, list}, nil
+	list := lists.MapNonNil(view.Thresholds, func(t config.Threshold) object {
+		return object{known("name", t.Name), known("value", t.Value), known("origin", origins[t.Name].String())}
+	})
+	return object{known("cluster", view.Verdict.Cluster), known("thresholds", list)}, nil
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
+
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 	"github.com/etcd-monitor/etcd-monitor/internal/show/alert"
@@ -105,11 +107,7 @@ func (a *api) activeAlerts(q *apiRequest) (any, error) {
 	slices.SortStableFunc(list, func(x, y alertJSON) int {
 		return cmp.Or(cmp.Compare(severityRank(x.Level), severityRank(y.Level)), y.StartsAt.Compare(x.StartsAt), strings.Compare(x.Fingerprint, y.Fingerprint))
 	})
-	return struct {
-		Alerts  []alertJSON   `json:"active_alerts"`
-		Count   int           `json:"count"`
-		Sources []alertSource `json:"sources"`
-	}{orEmpty(list), len(list), sources}, nil
+	return counted("active_alerts", list, known("sources", sources)), nil
 }
 
 // severityRank returns the sort order of a severity, with the most severe first.
@@ -165,22 +163,20 @@ func (a *api) alertHistory(q *apiRequest) (any, error) {
 
 	slices.SortStableFunc(list, func(x, y alertJSON) int { return y.LastSeen.Compare(x.LastSeen) })
 	list = list[:min(len(list), limit)]
-	return struct {
-		History []alertJSON `json:"history"`
-		Count   int         `json:"count"`
-		Source  string      `json:"source"`
-	}{list, len(list), "webhook"}, nil
+	return counted("history", list, known("source", "webhook")), nil
 }
 
-// silence is the JSON form of an Alertmanager silence.
-type silence struct {
-	ID        string    `json:"id"`
-	State     string    `json:"state"`
-	Matchers  []string  `json:"matchers"`
-	Comment   string    `json:"comment"`
-	CreatedBy string    `json:"created_by"`
-	StartsAt  time.Time `json:"starts_at"`
-	EndsAt    time.Time `json:"ends_at"`
+// silenceOf returns the JSON form of an Alertmanager silence.
+func silenceOf(s alert.Silence) object {
+	return object{
+		known("id", s.ID),
+		known("state", s.Status.State),
+		known("matchers", lists.MapNonNil(s.Matchers, alert.Matcher.String)),
+		known("comment", s.Comment),
+		known("created_by", s.CreatedBy),
+		known("starts_at", toUTCMillis(s.StartsAt)),
+		known("ends_at", toUTCMillis(s.EndsAt)),
+	}
 }
 
 func (a *api) silences(q *apiRequest) (any, error) {
@@ -197,23 +193,6 @@ func (a *api) silences(q *apiRequest) (any, error) {
 		return nil, newProblem(http.StatusBadGateway, "", "Alertmanager is not responding").withCause(err)
 	}
 
-	list := []silence{}
-	for _, s := range all {
-		if !slices.Contains(states, s.Status.State) {
-			continue
-		}
-		line := silence{
-			ID: s.ID, State: s.Status.State, Matchers: []string{}, Comment: s.Comment, CreatedBy: s.CreatedBy,
-			StartsAt: toUTCMillis(s.StartsAt), EndsAt: toUTCMillis(s.EndsAt),
-		}
-		for _, m := range s.Matchers {
-			line.Matchers = append(line.Matchers, m.String())
-		}
-		list = append(list, line)
-	}
-
-	return struct {
-		Silences []silence `json:"silences"`
-		Count    int       `json:"count"`
-	}{list, len(list)}, nil
+	wanted := lists.Filter(all, func(s alert.Silence) bool { return slices.Contains(states, s.Status.State) })
+	return counted("silences", lists.Map(wanted, silenceOf)), nil
 }

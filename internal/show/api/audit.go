@@ -199,8 +199,5 @@ func (a *api) auditLog(q *apiRequest) (any, error) {
 
 	slices.SortStableFunc(list, func(a, b changeJSON) int { return b.Time.Compare(a.Time) })
 	list = list[:min(len(list), limit)]
-	return struct {
-		Changes []changeJSON `json:"changes"`
-		Count   int          `json:"count"`
-	}{list, len(list)}, nil
+	return counted("changes", list), nil
 }

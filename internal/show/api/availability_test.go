@@ -68,6 +68,23 @@ func troubledHours(t *testing.T, begin time.Time) (past []pastExporter, recent [
 	}, recent
 }
 
+type availabilityResponse struct {
+	From, To    time.Time
+	Ratio       *float64 `json:"availability"`
+	Available   float64  `json:"available_seconds"`
+	Unavailable float64  `json:"unavailable_seconds"`
+	Unobserved  float64  `json:"unobserved_seconds"`
+	Partial     bool
+	Outages     []outage
+}
+
+type outage struct {
+	Start   time.Time
+	Seconds float64
+	Causes  []cluster.Availability
+	Ongoing bool
+}
+
 func availabilityAt(t *testing.T, h http.Handler, from, to time.Time) (a availabilityResponse) {
 	t.Helper()
 	w := httptest.NewRecorder()

@@ -194,10 +194,7 @@ func (a *api) benchmarks(q *apiRequest) (any, error) {
 	for i := range list {
 		list[i].Report = nil // a report can be megabytes, so only the single-run route returns it
 	}
-	return struct {
-		Runs  []jobs.Run `json:"runs"`
-		Count int        `json:"count"`
-	}{orEmpty(list), len(list)}, nil
+	return counted("runs", list), nil
 }
 
 var errNoRun = newProblem(http.StatusNotFound, "", "there is no such run, or it was deleted")

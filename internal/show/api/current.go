@@ -178,8 +178,7 @@ func (f metricSpec) requiresMember(m *cluster.Member) bool {
 // serveCurrentMetrics returns the current metrics. As in /metrics, some values come from earlier observation rounds.
 func (a *api) serveCurrentMetrics(_ *apiRequest, view *fleet.View) (any, error) {
 	v := &view.Verdict
-	members, unavailable := []map[string]any{}, unknownFields{}
-	answer := map[string]any{"cluster": v.Cluster, "timestamp": toUTCMillis(v.Start)}
+	members := []object{}
 
 	clients := map[string]diagnose.Clients{}
 	for _, c := range diagnose.ClientsOf(view) {
@@ -189,13 +188,13 @@ func (a *api) serveCurrentMetrics(_ *apiRequest, view *fleet.View) (any, error) 
 	totals, missing := map[string]cluster.Opt[float64]{}, map[string]string{}
 	for i := range v.Members {
 		s := memberDataOf(view, &v.Members[i])
-		g, line := unknownFields{}, map[string]any{
-			"id": s.ID.String(), "name": s.Label,
-			"client_versions": orEmpty(clients[s.Label].Versions), "client_methods": orEmpty(clients[s.Label].Methods),
+		line := object{
+			known("id", s.ID.String()), known("name", s.Label),
+			known("client_versions", orEmpty(clients[s.Label].Versions)), known("client_methods", orEmpty(clients[s.Label].Methods)),
 		}
 		for _, f := range currentMetrics {
 			value, why := f.valueFor(s)
-			line[f.name] = nullableFinite(&g, f.name, value, why)
+			line = append(line, nullableFinite(f.name, value, why))
 
 			before, begun := totals[f.name].Get()
 			switch own, ok := value.Get(); {
@@ -207,17 +206,16 @@ func (a *api) serveCurrentMetrics(_ *apiRequest, view *fleet.View) (any, error) 
 				missing[f.name] = "unknown for " + s.Label + ": " + why
 			}
 		}
-		line["unavailable"] = g
-		members = append(members, line)
+		members = append(members, withReasons(line...))
 	}
 
+	answer := object{known("cluster", v.Cluster), known("timestamp", toUTCMillis(v.Start))}
 	for _, f := range currentMetrics {
 		total := totals[f.name]
 		total.OK = total.OK && missing[f.name] == ""
-		answer[f.name] = nullableFinite(&unavailable, f.name, total, cmp.Or(missing[f.name], f.whyUnknown))
+		answer = append(answer, nullableFinite(f.name, total, cmp.Or(missing[f.name], f.whyUnknown)))
 	}
-	answer["members"], answer["unavailable"] = members, unavailable
-	return answer, nil
+	return withReasons(append(answer, known("members", members))...), nil
 }
 
 func memberDataOf(view *fleet.View, m *cluster.Member) *memberData {
@@ -236,21 +234,9 @@ func memberDataOf(view *fleet.View, m *cluster.Member) *memberData {
 	return s
 }
 
-// latencyWindow summarises the recent latencies of one kind of request, in milliseconds.
-type latencyWindow struct {
-	P50         *float64      `json:"p50"`
-	P95         *float64      `json:"p95"`
-	P99         *float64      `json:"p99"`
-	Min         *float64      `json:"min"`
-	Max         *float64      `json:"max"`
-	Avg         *float64      `json:"avg"`
-	Samples     int           `json:"samples"`
-	Unavailable unknownFields `json:"unavailable"`
-}
-
-// latencyWindowOf combines the latency windows of all members. Each quantile is taken from the slowest member.
-func latencyWindowOf(view *fleet.View, op, why string) latencyWindow {
-	w := latencyWindow{Unavailable: unknownFields{}}
+// latencyWindowOf combines the latency windows of all members, in milliseconds. Each quantile is taken from the slowest member.
+func latencyWindowOf(view *fleet.View, op, why string) object {
+	samples := 0
 	var low, high, mean cluster.Opt[float64]
 	var sum float64
 	quantiles := map[float64]cluster.Opt[float64]{}
@@ -258,10 +244,10 @@ func latencyWindowOf(view *fleet.View, op, why string) latencyWindow {
 		if l.Op != op || l.Count == 0 {
 			continue
 		}
-		w.Samples += l.Count
+		samples += l.Count
 		sum += l.Sum
 		low, high = cluster.Known(min(low.Or(l.Min), l.Min)), cluster.Known(max(high.Or(l.Max), l.Max))
-		mean = cluster.Known(sum / float64(w.Samples))
+		mean = cluster.Known(sum / float64(samples))
 		for q, v := range l.Quantiles {
 			quantiles[q] = cluster.Known(max(quantiles[q].Or(v), v))
 		}
@@ -275,35 +261,33 @@ func latencyWindowOf(view *fleet.View, op, why string) latencyWindow {
 		})
 	}
 
-	g := &w.Unavailable
-	w.P50 = nullable(g, "p50", inMilliseconds(quantiles[0.5]), why)
-	w.P95 = nullable(g, "p95", inMilliseconds(quantiles[0.95]), why)
-	w.P99 = nullable(g, "p99", inMilliseconds(quantiles[0.99]), why)
-	w.Min, w.Max = nullable(g, "min", inMilliseconds(low), why), nullable(g, "max", inMilliseconds(high), why)
-	w.Avg = nullable(g, "avg", inMilliseconds(mean), why)
-	return w
+	return withReasons(
+		nullable("p50", inMilliseconds(quantiles[0.5]), why),
+		nullable("p95", inMilliseconds(quantiles[0.95]), why),
+		nullable("p99", inMilliseconds(quantiles[0.99]), why),
+		nullable("min", inMilliseconds(low), why),
+		nullable("max", inMilliseconds(high), why),
+		nullable("avg", inMilliseconds(mean), why),
+		known("samples", samples),
+	)
 }
 
 // latencies returns the recent latencies of the probes and of clients' requests.
 func (a *api) latencies(_ *apiRequest, view *fleet.View) (any, error) {
-	network := map[string]*float64{}
-	unavailable := unknownFields{}
+	var network object
 	for i := range view.Verdict.Members {
 		s := memberDataOf(view, &view.Verdict.Members[i])
-		network[s.Label] = nullable(&unavailable, "network_latency."+s.Label, s.rtt, reasonDown)
+		network = append(network, nullable(s.Label, s.rtt, reasonDown))
 	}
-	return struct {
-		Cluster      string                    `json:"cluster"`
-		Read         latencyWindow             `json:"read_latency"`
-		Serializable latencyWindow             `json:"serializable_read_latency"`
-		Write        latencyWindow             `json:"write_latency"`
-		Requests     []diagnose.RequestLatency `json:"request_latency"`
-		Network      map[string]*float64       `json:"network_latency"`
-		Unavailable  unknownFields             `json:"unavailable"`
-		Timestamp    time.Time                 `json:"timestamp"`
-	}{
-		Cluster: view.Verdict.Cluster, Read: latencyWindowOf(view, observe.OpReadLinearizable, reasonTooFewSamples),
-		Serializable: latencyWindowOf(view, observe.OpReadSerializable, reasonTooFewSamples), Write: latencyWindowOf(view, observe.OpWrite, reasonNoWriteSamples),
-		Requests: diagnose.RequestLatenciesOf(view), Network: network, Unavailable: unavailable, Timestamp: toUTCMillis(view.Verdict.Start),
+
+	return object{
+		known("cluster", view.Verdict.Cluster),
+		known("read_latency", latencyWindowOf(view, observe.OpReadLinearizable, reasonTooFewSamples)),
+		known("serializable_read_latency", latencyWindowOf(view, observe.OpReadSerializable, reasonTooFewSamples)),
+		known("write_latency", latencyWindowOf(view, observe.OpWrite, reasonNoWriteSamples)),
+		known("request_latency", diagnose.RequestLatenciesOf(view)),
+		known("network_latency", network),
+		known("unavailable", network.unknownFields("network_latency.")),
+		known("timestamp", toUTCMillis(view.Verdict.Start)),
 	}, nil
 }

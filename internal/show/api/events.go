@@ -34,14 +34,11 @@ type eventJSON struct {
 }
 
 func eventOf(e *store.Event) eventJSON {
-	line := eventJSON{
+	return eventJSON{
 		ID: strconv.FormatUint(e.ID, 10), Time: toUTCMillis(e.Time), Type: e.Type, Severity: e.Severity,
-		Cluster: e.Cluster, Member: e.Member, Message: e.Message, Data: e.Data,
+		Cluster: e.Cluster, Member: e.Member, Message: e.Message, Data: orEmptyMap(e.Data),
 	}
-	if line.Data == nil {
-		line.Data = map[string]any{}
-	}
-	return line
+
 }
 
 // eventFilter parses the parameters that the list and the stream have in common.
@@ -116,10 +113,7 @@ func (a *api) events(q *apiRequest) (any, error) {
 		}
 		return encodeCSV(rows)
 	}
-	return struct {
-		Events []eventJSON `json:"events"`
-		Count  int         `json:"count"`
-	}{list, len(list)}, nil
+	return counted("events", list), nil
 }
 
 // storedEvents passes matching events that are no longer in memory to take, until take returns true. The

@@ -3,6 +3,8 @@ package api
 import (
 	"testing"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
+
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
@@ -16,8 +18,8 @@ func TestClusterSumIsNullIfMemberStateIsUnknown(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		fields, _ := answer.(map[string]any)
-		if rate, _ := fields["request_rate"].(*float64); (rate != nil) != summed {
+		fields, _ := answer.(object)
+		if rate := lists.First(fields, func(f field) bool { return f.name == "request_rate" }).value; (rate != nil) != summed {
 			t.Errorf("the second member is up %v: there is a sum: %t, want %t", up, rate != nil, summed)
 		}
 	}

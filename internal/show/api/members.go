@@ -7,58 +7,24 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
+
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
-// member is the JSON form of one member's status.
-type member struct {
-	ID                 string              `json:"id"`
-	Name               string              `json:"name"`
-	PeerURLs           []string            `json:"peer_urls"`
-	ClientURLs         []string            `json:"client_urls"`
-	State              cluster.HealthState `json:"state"`
-	IsHealthy          bool                `json:"is_healthy"`
-	IsLeader           *bool               `json:"is_leader"`
-	IsLearner          bool                `json:"is_learner"`
-	IsStarted          bool                `json:"is_started"`
-	Reachable          *bool               `json:"reachable"`
-	Confirmed          *bool               `json:"confirmed"`
-	PartitionSuspected *bool               `json:"partition_suspected"`
-	RTT                *float64            `json:"rtt_ms"`
-	DBSize             *int64              `json:"db_size"`
-	DBSizeInUse        *int64              `json:"db_size_in_use"`
-	Quota              *float64            `json:"quota_bytes"`
-	Version            *string             `json:"version"`
-	RaftTerm           *uint64             `json:"raft_term"`
-	RaftIndex          *uint64             `json:"raft_index"`
-	RaftApplied        *uint64             `json:"raft_applied_index"`
-	Lag                *uint64             `json:"raft_lag_entries"`
-	Revision           *int64              `json:"revision"`
-	DataDiffers        *bool               `json:"data_differs"`
-	Stalls             *uint64             `json:"stalls"`
-	LastStall          *stall              `json:"last_stall"`
-	Alarms             []string            `json:"alarms"`
-	Errors             []endpointError     `json:"errors"`
-	CertExpires        *time.Time          `json:"cert_expires_at"`
-	Unavailable        unknownFields       `json:"unavailable"`
-}
-
 func (a *api) members(_ *apiRequest, view *fleet.View) (any, error) {
-	answer := struct {
-		Cluster     string        `json:"cluster"`
-		MemberCount int           `json:"member_count"`
-		QuorumSize  *int          `json:"quorum_size"`
-		Members     []member      `json:"members"`
-		Unavailable unknownFields `json:"unavailable"`
-		Timestamp   time.Time     `json:"timestamp"`
-	}{Cluster: view.Verdict.Cluster, MemberCount: len(view.Verdict.Members), Members: []member{}, Unavailable: unknownFields{}, Timestamp: toUTCMillis(view.Verdict.Start)}
-	answer.QuorumSize = nullable(&answer.Unavailable, "quorum_size", view.Verdict.QuorumSize, reasonNoMemberList)
-	for i := range view.Verdict.Members {
-		answer.Members = append(answer.Members, memberOf(view, &view.Verdict.Members[i]))
-	}
-	slices.SortFunc(answer.Members, func(x, y member) int { return cmp.Or(strings.Compare(x.Name, y.Name), strings.Compare(x.ID, y.ID)) })
-	return answer, nil
+	v := &view.Verdict
+	sorted := slices.SortedFunc(slices.Values(v.Members), func(x, y cluster.Member) int {
+		return cmp.Or(strings.Compare(x.Label, y.Label), strings.Compare(x.ID.String(), y.ID.String()))
+	})
+	return withReasons(
+		known("cluster", v.Cluster),
+		known("member_count", len(v.Members)),
+		nullable("quorum_size", v.QuorumSize, reasonNoMemberList),
+		known("members", lists.MapNonNil(sorted, func(m cluster.Member) object { return memberOf(view, &m) })),
+		known("timestamp", toUTCMillis(v.Start)),
+	), nil
 }
 
 // getMember returns one member, by its ID or name.
@@ -71,36 +37,60 @@ func (a *api) getMember(q *apiRequest, view *fleet.View) (any, error) {
 	return nil, newProblem(http.StatusNotFound, "unknown_member", "the cluster has no member with this name or ID; IDs are hexadecimal")
 }
 
-func memberOf(view *fleet.View, m *cluster.Member) member {
-	v := &view.Verdict
-	state, listed := view.Health.Members[m.Label], cluster.FindMember(v.List, m.ID)
-	a := member{
-		ID: m.ID.String(), Name: m.Label, PeerURLs: orEmpty(listed.PeerURLs), ClientURLs: orEmpty(listed.ClientURLs),
-		State: cmp.Or(state, cluster.HealthUnknown), IsHealthy: state == cluster.Healthy,
-		IsLearner: m.Learner, IsStarted: m.Started, Alarms: orEmpty(m.Raised()), Unavailable: unknownFields{},
-		Errors: slices.DeleteFunc(errorsOf(v), func(e endpointError) bool { return e.Member != m.Label }),
+// memberOf returns the status of one member.
+func memberOf(view *fleet.View, m *cluster.Member) object {
+	s, state, listed := memberDataOf(view, m), view.Health.Members[m.Label], cluster.FindMember(view.Verdict.List, m.ID)
+	failures := slices.DeleteFunc(errorsOf(&view.Verdict), func(e endpointError) bool { return e.Member != m.Label })
+	why := whyUnknown(m, failures)
+	stalls, lastStall := stallsOf(view, m.ID)
+
+	return withReasons(
+		known("id", m.ID.String()),
+		known("name", m.Label),
+		known("peer_urls", orEmpty(listed.PeerURLs)),
+		known("client_urls", orEmpty(listed.ClientURLs)),
+
+		known("state", cmp.Or(state, cluster.HealthUnknown)),
+		known("is_healthy", state == cluster.Healthy),
+		nullable("is_leader", m.IsLeader, why),
+		known("is_learner", m.Learner),
+		known("is_started", m.Started),
+		nullable("reachable", m.Up, "no known endpoint belongs to this member"),
+		nullable("confirmed", m.Confirmed, "the member does not vote, or its linearizable read was inconclusive"),
+		nullable("partition_suspected", m.Partition, "only known for voting members that respond"),
+
+		nullable("rtt_ms", s.rtt, why),
+		nullable("db_size", s.status.DBSize, why),
+		nullable("db_size_in_use", s.status.DBInUse, why),
+		nullableFinite("quota_bytes", s.quota, "the member does not report a quota, and none is configured"),
+		nullable("version", cluster.Opt[string]{V: s.status.Version, OK: s.status.Version != ""}, why),
+		nullable("raft_term", cluster.Opt[uint64]{V: s.status.Term, OK: m.Status != nil}, why),
+		nullable("raft_index", s.status.RaftIndex, why),
+		nullable("raft_applied_index", s.status.Applied, why),
+		nullable("raft_lag_entries", m.Lag, why),
+		nullable("revision", s.status.Revision, why),
+		nullable("data_differs", view.Mark.Differs(m.ID), "only known if this voting member and another one return their revisions"),
+
+		stalls,
+		lastStall,
+		known("alarms", orEmpty(m.Raised())),
+		known("errors", failures),
+		nullable("cert_expires_at", certificateExpiry(view, view.ClientURLsOf(m)), "the member presented no certificate"),
+	)
+}
+
+// stallsOf returns the number of a member's stalls, and the last one.
+func stallsOf(view *fleet.View, id cluster.ID) (count, last field) {
+	why := "neither probes nor the member's own metrics have been examined"
+	stalls, examined := view.Stalls[id]
+	if examined {
+		why = "the member has not stalled since etcd-monitor started"
 	}
 
-	g, why := &a.Unavailable, whyUnknown(m, a.Errors)
-	a.Reachable = nullable(g, "reachable", m.Up, "no known endpoint belongs to this member")
-	a.IsLeader = nullable(g, "is_leader", m.IsLeader, why)
-	a.Confirmed = nullable(g, "confirmed", m.Confirmed, "the member does not vote, or its linearizable read was inconclusive")
-	a.PartitionSuspected = nullable(g, "partition_suspected", m.Partition, "only known for voting members that respond")
-	a.Lag = nullable(g, "raft_lag_entries", m.Lag, why)
-	a.Stalls, a.LastStall = stallsOf(g, view, m.ID)
-
-	s := memberDataOf(view, m)
-	st := &s.status
-	a.RTT = nullable(g, "rtt_ms", s.rtt, why)
-	a.Version = nullable(g, "version", cluster.Opt[string]{V: st.Version, OK: st.Version != ""}, why)
-	a.RaftTerm = nullable(g, "raft_term", cluster.Opt[uint64]{V: st.Term, OK: m.Status != nil}, why)
-	a.DBSize, a.DBSizeInUse = nullable(g, "db_size", st.DBSize, why), nullable(g, "db_size_in_use", st.DBInUse, why)
-	a.RaftIndex, a.RaftApplied = nullable(g, "raft_index", st.RaftIndex, why), nullable(g, "raft_applied_index", st.Applied, why)
-	a.Revision = nullable(g, "revision", st.Revision, why)
-	a.DataDiffers = nullable(g, "data_differs", view.Mark.Differs(m.ID), "only known if this voting member and another one return their revisions")
-	a.Quota = nullableFinite(g, "quota_bytes", s.quota, "the member does not report a quota, and none is configured")
-	a.CertExpires = nullable(g, "cert_expires_at", certificateExpiry(view, view.ClientURLsOf(m)), "the member presented no certificate")
-	return a
+	s := stalls.Last
+	stall := object{known("time", toUTCMillis(s.Ended)), known("seconds", s.Length.Round(time.Millisecond).Seconds()), known("cause", s.Cause)}
+	return nullable("stalls", cluster.Opt[uint64]{V: stalls.Count(), OK: examined}, why),
+		nullable("last_stall", cluster.Opt[object]{V: stall, OK: s.Length > 0}, why)
 }
 
 // whyUnknown returns the reason why the values that a member reports about itself are unknown.
@@ -128,15 +118,6 @@ func certificateExpiry(view *fleet.View, urls []string) cluster.Opt[time.Time] {
 	return cluster.Opt[time.Time]{V: toUTCMillis(first), OK: !first.IsZero()}
 }
 
-type leaderChange struct {
-	Timestamp     time.Time `json:"timestamp"`
-	OldLeaderID   string    `json:"old_leader_id"`
-	OldLeaderName string    `json:"old_leader_name"`
-	NewLeaderID   string    `json:"new_leader_id"`
-	NewLeaderName string    `json:"new_leader_name"`
-	Term          uint64    `json:"term"`
-}
-
 // leader returns the current leader and the previous leader changes.
 func (a *api) leader(q *apiRequest) (any, error) {
 	limit := q.intParam("history", 100, 10_000)
@@ -150,47 +131,42 @@ func (a *api) leader(q *apiRequest) (any, error) {
 		return nil, err
 	}
 
-	answer := struct {
-		Cluster         string         `json:"cluster"`
-		LeaderID        *string        `json:"leader_id"`
-		LeaderName      *string        `json:"leader_name"`
-		Endpoint        *string        `json:"endpoint"`
-		HasLeader       *bool          `json:"has_leader"`
-		RaftTerm        *uint64        `json:"raft_term"`
-		LastChange      *time.Time     `json:"last_change"`
-		LeaderSince     *time.Time     `json:"leader_since"`
-		ChangesLastHour int            `json:"changes_last_hour"`
-		History         []leaderChange `json:"history"` // newest first
-		Unavailable     unknownFields  `json:"unavailable"`
-		Timestamp       time.Time      `json:"timestamp"`
-	}{Cluster: v.Cluster, ChangesLastHour: countSince(changes, v.Start.Add(-time.Hour)), History: []leaderChange{}, Unavailable: unknownFields{}, Timestamp: toUTCMillis(v.Start)}
-
-	g := &answer.Unavailable
-	answer.LeaderID, answer.LeaderName = leaderOf(g, v)
-	answer.HasLeader = nullable(g, "has_leader", v.HasLeader, cmp.Or(v.QuorumUnknown.Help(), "it could not be determined"))
-	answer.RaftTerm = nullable(g, "raft_term", v.Term, "no member has a confirmed term")
 	endpoint := first(cluster.FindMember(v.List, v.Leader.Leader).ClientURLs)
 	endpoint.OK = endpoint.OK && v.Leader.Leader != 0
-	answer.Endpoint = nullable(g, "endpoint", endpoint, "there is no confirmed leader, or it advertises no client URL")
-
 	since := view.Track.LeaderSince
 	if n := len(changes); !since.OK && n > 0 && v.Leader.Term > 0 && changes[n-1].To.Term == v.Leader.Term {
 		since = cluster.Known(changes[n-1].At)
 	}
-	answer.LeaderSince = nullable(g, "leader_since", cluster.Map(since, toUTCMillis), "no leader change has been observed yet")
 
-	names, _ := a.Fleet.Labels(v.Cluster)
+	return withReasons(
+		known("cluster", v.Cluster),
+		nullable("leader_id", cluster.Map(leaderOf(v), cluster.ID.String), reasonNoLeader),
+		nullable("leader_name", cluster.Map(leaderOf(v), v.LabelOf), reasonNoLeader),
+		nullable("endpoint", endpoint, "there is no confirmed leader, or it advertises no client URL"),
+		nullable("has_leader", v.HasLeader, whyQuorumUnknown(v)),
+		nullable("raft_term", v.Term, reasonNoTerm),
+		known("last_change", timeOfLast(changes)),
+		nullable("leader_since", cluster.Map(since, toUTCMillis), "no leader change has been observed yet"),
+		known("changes_last_hour", countSince(changes, v.Start.Add(-time.Hour))),
+		known("history", a.leaderHistory(v.Cluster, changes, limit)),
+		known("timestamp", toUTCMillis(v.Start)),
+	), nil
+}
+
+// leaderHistory returns up to limit of the changes whose new leader is known, newest first.
+func (a *api) leaderHistory(name string, changes []cluster.Change, limit int) []object {
+	labels, _ := a.Fleet.Labels(name) // none if the cluster has just been removed
+	changes = lists.Filter(changes, func(c cluster.Change) bool { return c.To.Leader != 0 })
 	slices.Reverse(changes)
-	if len(changes) > 0 {
-		answer.LastChange = nullableTime(changes[0].At)
-	}
-	changes = slices.DeleteFunc(changes, func(c cluster.Change) bool { return c.To.Leader == 0 })
-	for _, c := range changes[:min(len(changes), limit)] {
-		answer.History = append(answer.History, leaderChange{
-			Timestamp: toUTCMillis(c.At), Term: c.To.Term,
-			OldLeaderID: c.From.Leader.String(), OldLeaderName: cmp.Or(names[c.From.Leader], c.From.Leader.String()),
-			NewLeaderID: c.To.Leader.String(), NewLeaderName: cmp.Or(names[c.To.Leader], c.To.Leader.String()),
-		})
-	}
-	return answer, nil
+
+	return lists.MapNonNil(changes[:min(len(changes), limit)], func(c cluster.Change) object {
+		return object{
+			known("timestamp", toUTCMillis(c.At)),
+			known("old_leader_id", c.From.Leader.String()),
+			known("old_leader_name", cmp.Or(labels[c.From.Leader], c.From.Leader.String())),
+			known("new_leader_id", c.To.Leader.String()),
+			known("new_leader_name", cmp.Or(labels[c.To.Leader], c.To.Leader.String())),
+			known("term", c.To.Term),
+		}
+	})
 }

@@ -115,10 +115,7 @@ func (a *api) redacted(r *http.Request, job ops.Job) ops.Job {
 
 func (a *api) operations(q *apiRequest) (any, error) {
 	list := lists.Map(a.Operations.List(), func(job ops.Job) ops.Job { return a.redacted(q.Request, job) })
-	return struct {
-		Operations []ops.Job `json:"operations"`
-		Count      int       `json:"count"`
-	}{orEmpty(list), len(list)}, nil
+	return counted("operations", list), nil
 }
 
 func (a *api) getOperation(q *apiRequest) (any, error) {

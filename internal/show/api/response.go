@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"hash/maphash"
-	"math"
 	"net/http"
 	"strconv"
 	"strings"
@@ -133,42 +132,12 @@ const (
 	minCacheTime = 100 * time.Millisecond
 )
 
-// unknownField explains why a field of a response is null.
-type unknownField struct {
-	Field  string `json:"field"`
-	Reason string `json:"reason"`
-}
-
-// unknownFields lists the fields of one object that are null because their value is unknown.
-// It must not be nil, so that it is encoded as an empty list and not as null.
-type unknownFields []unknownField
-
-func (g *unknownFields) add(field, reason string) { *g = append(*g, unknownField{field, reason}) }
-
-// nullable returns a pointer to the value of o. If the value is unknown, it adds the field and reason to g
-// and returns nil.
-func nullable[T any](g *unknownFields, field string, o cluster.Opt[T], reason string) *T {
-	if !o.OK {
-		g.add(field, reason)
-	}
-	return o.Ptr()
-}
-
 // first returns the first element of a list, if it has one.
 func first[T any](list []T) cluster.Opt[T] {
 	if len(list) == 0 {
 		return cluster.Opt[T]{}
 	}
 	return cluster.Known(list[0])
-}
-
-// nullableFinite is like nullable, for numbers that may be infinite, which JSON cannot express.
-func nullableFinite(g *unknownFields, field string, o cluster.Opt[float64], reason string) *float64 {
-	if v, ok := o.Get(); ok && (math.IsInf(v, 0) || math.IsNaN(v)) {
-		g.add(field, "there is no limit")
-		return nil
-	}
-	return nullable(g, field, o, reason)
 }
 
 // nullableTime formats a time for a response; null if it is zero.
@@ -189,4 +158,12 @@ func orEmpty[T any](list []T) []T {
 		return []T{}
 	}
 	return list
+}
+
+// orEmptyMap is orEmpty for maps.
+func orEmptyMap[V any](m map[string]V) map[string]V {
+	if m == nil {
+		return map[string]V{}
+	}
+	return m
 }

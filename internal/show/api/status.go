@@ -18,44 +18,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/show/diagnose"
 )
 
-// clusterStatus is the JSON form of one cluster's status.
-type clusterStatus struct {
-	Cluster          string                    `json:"cluster"`
-	State            cluster.HealthState       `json:"state"`
-	Healthy          bool                      `json:"healthy"`
-	Degraded         bool                      `json:"degraded"`
-	Summary          string                    `json:"summary"`
-	LeaderID         *string                   `json:"leader_id"`
-	LeaderName       *string                   `json:"leader_name"`
-	HasLeader        *bool                     `json:"has_leader"`
-	HasQuorum        *bool                     `json:"has_quorum"`
-	MemberCount      *int                      `json:"member_count"`
-	VoterCount       *int                      `json:"voter_count"`
-	LearnerCount     *int                      `json:"learner_count"`
-	HealthyMembers   int                       `json:"healthy_members"`
-	QuorumSize       *int                      `json:"quorum_size"`
-	FailureTolerance *int                      `json:"failure_tolerance"`
-	LeaderChanges    int                       `json:"leader_changes"`
-	LastLeaderChange *time.Time                `json:"last_leader_change"`
-	NetworkPartition bool                      `json:"network_partition"`
-	SplitBrain       *bool                     `json:"split_brain"`
-	RevisionWentBack *bool                     `json:"revision_went_back"`
-	Comparison       *dataComparison           `json:"data_comparison,omitempty"`
-	Alarms           []alarmStatus             `json:"alarms"`
-	RaftTerm         *uint64                   `json:"raft_term"`
-	Version          *string                   `json:"version"`
-	Versions         []string                  `json:"versions"`
-	VersionFindings  []diagnose.VersionFinding `json:"version_findings"`
-	Upgrades         []diagnose.Upgrade        `json:"upgrades"`
-	Findings         []check.Finding           `json:"findings"`
-	Reasons          []reason                  `json:"reasons"`
-	Causes           []diagnose.Cause          `json:"probable_causes"`
-	BlindSpots       []diagnose.BlindSpot      `json:"blind_spots"`
-	Errors           []endpointError           `json:"errors"`
-	Unavailable      unknownFields             `json:"unavailable"`
-	LastCheck        time.Time                 `json:"last_check"`
-}
-
 // dataComparison is the last comparison of the members' data.
 type dataComparison struct {
 	Time    time.Time `json:"time"`
@@ -63,20 +25,15 @@ type dataComparison struct {
 	Differs *bool     `json:"differs,omitempty"`
 }
 
-func comparisonOf(r *fleet.HashReport) *dataComparison {
-	if r == nil {
-		return nil
+func reasonOf(f check.Finding) object {
+	return object{
+		known("code", f.ID),
+		known("severity", f.Severity),
+		known("member", f.Member),
+		known("message", f.Text),
+		known("alert", f.ID.Check().Alert),
+		known("since", nullableTime(f.Since)),
 	}
-	return &dataComparison{Time: toUTCMillis(r.At), Members: cluster.CountComparable(r.Hashes), Differs: r.Mismatch.Ptr()}
-}
-
-type reason struct {
-	Code     check.ID         `json:"code"`
-	Severity cluster.Severity `json:"severity"`
-	Member   string           `json:"member"`
-	Message  string           `json:"message"`
-	Alert    string           `json:"alert"`
-	Since    *time.Time       `json:"since"`
 }
 
 type endpointError struct {
@@ -95,6 +52,8 @@ type alarmStatus struct {
 
 const (
 	reasonNoLeader         = "there is no confirmed leader"
+	reasonNoTerm           = "no member has a confirmed term"
+	reasonNoVersion        = "no member reported it"
 	reasonNoMemberList     = "no member returned a member list"
 	reasonVoterUnreachable = "etcd-monitor cannot reach a voting member"
 )
@@ -121,64 +80,75 @@ func (a *api) status(q *apiRequest) (any, error) {
 	return a.statusOf(&view, changes), nil
 }
 
-func (a *api) statusOf(view *fleet.View, changes []cluster.Change) clusterStatus {
+func (a *api) statusOf(view *fleet.View, changes []cluster.Change) object {
 	v, h := &view.Verdict, view.Health
-	s := clusterStatus{
-		Cluster: v.Cluster, State: h.State, Healthy: h.State == cluster.Healthy, Degraded: h.State == cluster.Degraded, Summary: h.Summary(),
-		Alarms: a.alarms(v), Versions: versions(v), Reasons: []reason{}, Errors: errorsOf(v), Unavailable: unknownFields{}, LastCheck: toUTCMillis(v.Start),
-	}
-	s.Findings = a.findings(view)
-	s.Causes, s.VersionFindings = diagnose.CausesOf(view, s.Findings), diagnose.VersionsOf(s.Findings)
-	s.Upgrades = diagnose.UpgradesOf(view.Evidence(time.Now()))
-	s.BlindSpots, s.Comparison = diagnose.BlindSpotsOf(view), comparisonOf(view.Hash)
+	findings, versions := a.findings(view), versions(v)
+	isCutOff := func(m cluster.Member) bool { return cluster.IsTrue(m.Partition) }
+	isHealthy := func(s cluster.HealthState) bool { return s == cluster.Healthy }
 
-	g := &s.Unavailable
-	why := cmp.Or(v.QuorumUnknown.Help(), "it could not be determined")
-	s.HasQuorum, s.HasLeader = nullable(g, "has_quorum", v.HasQuorum, why), nullable(g, "has_leader", v.HasLeader, why)
-	s.LeaderID, s.LeaderName = leaderOf(g, v)
-	s.VoterCount, s.LearnerCount = nullable(g, "voter_count", v.Voters, reasonNoMemberList), nullable(g, "learner_count", v.Learners, reasonNoMemberList)
-	s.QuorumSize = nullable(g, "quorum_size", v.QuorumSize, reasonNoMemberList)
-	s.FailureTolerance = nullable(g, "failure_tolerance", v.FailureTolerance, reasonVoterUnreachable)
-	s.MemberCount = nullable(g, "member_count", memberCount(v), reasonNoMemberList)
-	s.RaftTerm = nullable(g, "raft_term", v.Term, "no member has a confirmed term")
-	s.SplitBrain = nullable(g, "split_brain", splitBrain(v), "no member returned its status")
-	s.RevisionWentBack = nullable(g, "revision_went_back", view.Mark.WentBack(),
-		"no member with a quorum returned its revision, or a lower one is not confirmed yet")
+	status := withReasons(
+		known("cluster", v.Cluster),
+		known("state", h.State),
+		known("healthy", h.State == cluster.Healthy),
+		known("degraded", h.State == cluster.Degraded),
+		known("summary", h.Summary()),
 
-	for _, state := range h.Members {
-		if state == cluster.Healthy {
-			s.HealthyMembers++
-		}
-	}
-	s.NetworkPartition = slices.ContainsFunc(v.Members, func(m cluster.Member) bool { return cluster.IsTrue(m.Partition) })
-	s.Version = nullable(g, "version", first(s.Versions), "no member reported it")
+		nullable("leader_id", cluster.Map(leaderOf(v), cluster.ID.String), reasonNoLeader),
+		nullable("leader_name", cluster.Map(leaderOf(v), v.LabelOf), reasonNoLeader),
+		nullable("has_leader", v.HasLeader, whyQuorumUnknown(v)),
+		nullable("has_quorum", v.HasQuorum, whyQuorumUnknown(v)),
+		nullable("member_count", memberCount(v), reasonNoMemberList),
+		nullable("voter_count", v.Voters, reasonNoMemberList),
+		nullable("learner_count", v.Learners, reasonNoMemberList),
+		known("healthy_members", lists.Count(slices.Collect(maps.Values(h.Members)), isHealthy)),
+		nullable("quorum_size", v.QuorumSize, reasonNoMemberList),
+		nullable("failure_tolerance", v.FailureTolerance, reasonVoterUnreachable),
+		known("leader_changes", countSince(changes, v.Start.Add(-time.Hour))),
+		known("last_leader_change", timeOfLast(changes)),
 
-	for _, r := range h.Reasons() {
-		s.Reasons = append(s.Reasons, reason{
-			Code: r.ID, Severity: r.Severity, Member: r.Member, Message: r.Text, Alert: r.ID.Check().Alert, Since: nullableTime(r.Since),
-		})
-	}
+		known("network_partition", slices.ContainsFunc(v.Members, isCutOff)),
+		nullable("split_brain", splitBrain(v), "no member returned its status"),
+		nullable("revision_went_back", view.Mark.WentBack(), "no member with a quorum returned its revision, or a lower one is not confirmed yet"),
+		known("alarms", a.alarms(v)),
+		nullable("raft_term", v.Term, reasonNoTerm),
 
-	s.LeaderChanges = countSince(changes, v.Start.Add(-time.Hour))
-	if n := len(changes); n > 0 {
-		s.LastLeaderChange = nullableTime(changes[n-1].At)
+		nullable("version", first(versions), reasonNoVersion),
+		known("versions", versions),
+		known("version_findings", diagnose.VersionsOf(findings)),
+		known("upgrades", diagnose.UpgradesOf(view.Evidence(time.Now()))),
+
+		known("findings", findings),
+		known("reasons", lists.MapNonNil(h.Reasons(), reasonOf)),
+		known("probable_causes", diagnose.CausesOf(view, findings)),
+		known("blind_spots", diagnose.BlindSpotsOf(view)),
+		known("errors", errorsOf(v)),
+		known("last_check", toUTCMillis(v.Start)),
+	)
+	if r := view.Hash; r != nil {
+		comparison := dataComparison{Time: toUTCMillis(r.At), Members: cluster.CountComparable(r.Hashes), Differs: r.Mismatch.Ptr()}
+		status = append(status, known("data_comparison", comparison))
 	}
-	return s
+	return status
+}
+
+func whyQuorumUnknown(v *cluster.Verdict) string {
+	return cmp.Or(v.QuorumUnknown.Help(), "it could not be determined")
+}
+
+// leaderOf returns the confirmed leader.
+func leaderOf(v *cluster.Verdict) cluster.Opt[cluster.ID] {
+	return cluster.Opt[cluster.ID]{V: v.Leader.Leader, OK: v.Leader.Leader != 0}
 }
 
 // findings returns the findings about a cluster, with their steps. The steps omit the paths of files that
 // contain secrets, which a read-only caller should not see.
 func (a *api) findings(view *fleet.View) []check.Finding {
 	name := view.Verdict.Cluster
-	var connection config.Cluster
-	for _, c := range a.Fleet.Configs() {
-		if c.Name == name {
-			connection.Site, connection.Endpoints = c.Site, c.Endpoints
-			connection.TLS.CAFile, connection.TLS.CertFile = c.TLS.CAFile, c.TLS.CertFile
-			connection.Auth.Username, connection.Operations.Enabled = c.Auth.Username, c.Operations.Enabled
-			connection.Operations.Username = c.Operations.Username
-		}
-	}
+	c, _ := a.configOf(name) // empty if the cluster has just been removed
+	connection := config.Cluster{Site: c.Site, Endpoints: c.Endpoints}
+	connection.TLS.CAFile, connection.TLS.CertFile = c.TLS.CAFile, c.TLS.CertFile
+	connection.Auth.Username = c.Auth.Username
+	connection.Operations.Enabled, connection.Operations.Username = c.Operations.Enabled, c.Operations.Username
 
 	var ctl func(endpoints ...string) string
 	if a.Connection != nil {
@@ -209,16 +179,6 @@ func memberCount(v *cluster.Verdict) cluster.Opt[int] {
 func splitBrain(v *cluster.Verdict) cluster.Opt[bool] {
 	s := v.SplitBrain
 	return cluster.Opt[bool]{V: cluster.IsTrue(s.ClusterID) || cluster.IsTrue(s.Leaders), OK: s.ClusterID.OK || s.Leaders.OK}
-}
-
-// leaderOf returns the confirmed leader.
-func leaderOf(g *unknownFields, v *cluster.Verdict) (id, name *string) {
-	if v.Leader.Leader == 0 {
-		g.add("leader_id", reasonNoLeader)
-		g.add("leader_name", reasonNoLeader)
-		return nil, nil
-	}
-	return new(v.Leader.Leader.String()), new(v.LabelOf(v.Leader.Leader))
 }
 
 // versions returns the etcd versions of the members, most frequent first.
@@ -277,91 +237,77 @@ func (a *api) leaderChanges(q *apiRequest, name string) ([]cluster.Change, error
 	return append(earlier, changes...), nil
 }
 
-func countSince(changes []cluster.Change, since time.Time) int {
-	return lists.Count(changes, func(c cluster.Change) bool { return c.At.After(since) })
+// timeOfLast returns the time of the last change, or nil if there is none.
+func timeOfLast(changes []cluster.Change) *time.Time {
+	if len(changes) == 0 {
+		return nil
+	}
+	return nullableTime(changes[len(changes)-1].At)
 }
 
-// clusterSummary is a cluster in the list of clusters.
-type clusterSummary struct {
-	Name        string              `json:"name"`
-	ClusterID   string              `json:"cluster_id,omitempty"`
-	Default     bool                `json:"default"`
-	Labels      map[string]string   `json:"labels"`
-	Endpoints   []string            `json:"endpoints"`
-	State       cluster.HealthState `json:"state"`
-	Healthy     bool                `json:"healthy"`
-	Summary     string              `json:"summary"`
-	HasQuorum   *bool               `json:"has_quorum"`
-	MemberCount *int                `json:"member_count"`
-	Version     *string             `json:"version"`
-	Alerts      *int                `json:"alerts"`
-	Unavailable unknownFields       `json:"unavailable"`
-	LastCheck   *time.Time          `json:"last_check"`
+func countSince(changes []cluster.Change, since time.Time) int {
+	return lists.Count(changes, func(c cluster.Change) bool { return c.At.After(since) })
 }
 
 // clusters lists the clusters, optionally filtered by label and state.
 func (a *api) clusters(q *apiRequest) (any, error) {
 	states, labels := q.listParam("state", "healthy", "degraded", "unhealthy", "unknown"), q.listParam("label")
-	if q.validateParams() != nil {
-		return nil, nil // q has recorded the parameter error, which is sent instead
+	if err := q.validateParams(); err != nil {
+		return nil, err
 	}
-	views, list := a.Fleet.Recent(q.Context(), maxObservationAge), []clusterSummary{}
-	for i, line := range a.summaries(q.Context(), views) {
-		if !matchesFilter(states, string(line.State)) || !hasLabels(line.Labels, labels) {
-			continue
+
+	views := lists.Filter(a.Fleet.Recent(q.Context(), maxObservationAge), func(v fleet.View) bool {
+		return matchesFilter(states, string(v.Health.State)) && hasLabels(v.Labels, labels)
+	})
+	for _, v := range views {
+		if !v.Verdict.Start.IsZero() {
+			q.noteObservation(v)
 		}
-		if line.LastCheck != nil {
-			q.noteObservation(views[i])
-		}
-		list = append(list, line)
 	}
-	return struct {
-		Clusters []clusterSummary `json:"clusters"`
-		Count    int              `json:"count"`
-	}{list, len(list)}, nil
+	return counted("clusters", a.summaries(q.Context(), views)), nil
 }
 
 func (a *api) getCluster(q *apiRequest, view *fleet.View) (any, error) {
 	return a.summaries(q.Context(), []fleet.View{*view})[0], nil
 }
 
-func (a *api) summaries(ctx context.Context, views []fleet.View) []clusterSummary {
+func (a *api) summaries(ctx context.Context, views []fleet.View) []object {
 	endpoints := map[string][]string{}
 	for _, c := range a.Fleet.Configs() {
 		endpoints[c.Name] = c.Endpoints
 	}
-	alerts, _, counted := a.firingAlerts(ctx)
+	alerts, _, hasSource := a.firingAlerts(ctx)
 	firing := map[string]int{}
 	for i := range alerts {
 		firing[alerts[i].Cluster]++
 	}
-	list := make([]clusterSummary, len(views))
-	for i := range views {
-		name := views[i].Verdict.Cluster
-		list[i] = a.summaryOf(&views[i], endpoints[name], cluster.Opt[int]{V: firing[name], OK: counted})
-	}
-	return list
+	return lists.Map(views, func(view fleet.View) object {
+		name := view.Verdict.Cluster
+		return a.summaryOf(&view, endpoints[name], cluster.Opt[int]{V: firing[name], OK: hasSource})
+	})
 }
 
-func (a *api) summaryOf(view *fleet.View, endpoints []string, alerts cluster.Opt[int]) clusterSummary {
+// summaryOf returns a cluster as it appears in the list of clusters.
+func (a *api) summaryOf(view *fleet.View, endpoints []string, alerts cluster.Opt[int]) object {
 	v := &view.Verdict
-	line := clusterSummary{
-		Name: v.Cluster, Default: v.Cluster == a.DefaultCluster(), Labels: view.Labels, Endpoints: orEmpty(endpoints),
-		State: view.Health.State, Healthy: view.Health.State == cluster.Healthy, Summary: view.Health.Summary(),
-		Unavailable: unknownFields{}, LastCheck: nullableTime(v.Start),
-	}
+	summary := withReasons(
+		known("name", v.Cluster),
+		known("default", v.Cluster == a.DefaultCluster()),
+		known("labels", orEmptyMap(view.Labels)),
+		known("endpoints", orEmpty(endpoints)),
+		known("state", view.Health.State),
+		known("healthy", view.Health.State == cluster.Healthy),
+		known("summary", view.Health.Summary()),
+		nullable("has_quorum", v.HasQuorum, whyQuorumUnknown(v)),
+		nullable("member_count", memberCount(v), reasonNoMemberList),
+		nullable("version", first(versions(v)), reasonNoVersion),
+		nullable("alerts", alerts, "no source of alerts is available"),
+		known("last_check", nullableTime(v.Start)),
+	)
 	if v.MainCluster != 0 {
-		line.ClusterID = v.MainCluster.String()
+		summary = slices.Insert(summary, 1, known("cluster_id", v.MainCluster.String()))
 	}
-	if line.Labels == nil {
-		line.Labels = map[string]string{}
-	}
-	g := &line.Unavailable
-	line.HasQuorum = nullable(g, "has_quorum", v.HasQuorum, cmp.Or(v.QuorumUnknown.Help(), "it could not be determined"))
-	line.MemberCount = nullable(g, "member_count", memberCount(v), reasonNoMemberList)
-	line.Version = nullable(g, "version", first(versions(v)), "no member reported it")
-	line.Alerts = nullable(g, "alerts", alerts, "no source of alerts is available")
-	return line
+	return summary
 }
 
 // hasLabels reports whether labels contains all of want, each as name=value.
