@@ -34,7 +34,8 @@ func (e *Error) message() string {
 	return cmp.Or(e.Message, http.StatusText(e.Status))
 }
 
-func (e *Error) writeResponse(w http.ResponseWriter) {
+// Send sends the error as plain text.
+func (e *Error) Send(w http.ResponseWriter) {
 	e.SetHeader(w.Header())
 	http.Error(w, e.message(), e.Status)
 }
@@ -53,7 +54,7 @@ func (e *Error) SetHeader(h http.Header) {
 // error results in status 500 without details. If the response has already begun, the connection is closed
 // instead, so that a partial response does not look complete. The underlying cause is logged.
 func Handler(log *slog.Logger, f func(http.ResponseWriter, *http.Request) error) http.Handler {
-	return HandlerWithFormat(log, f, func(w http.ResponseWriter, _ *http.Request, e *Error, _ error) { e.writeResponse(w) })
+	return HandlerWithFormat(log, f, func(w http.ResponseWriter, _ *http.Request, e *Error, _ error) { e.Send(w) })
 }
 
 // HandlerWithFormat is like Handler, but calls send to write error responses. It passes both the error that f

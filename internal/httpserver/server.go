@@ -305,7 +305,7 @@ func (s *Server) admit(w http.ResponseWriter, r *http.Request) {
 		if s.opts.Refused != nil {
 			s.opts.Refused(r, refusal)
 		}
-		refusal.writeResponse(w)
+		refusal.Send(w)
 		return
 	}
 	s.next.ServeHTTP(w, r)

@@ -106,7 +106,7 @@ func (s *shared) withOptions(o Options) *api {
 	return &api{Options: o, shared: s, cache: httpserver.Cache[string, *encodedResponse]{Limit: maxCacheEntries}}
 }
 
-// New returns the handler for all routes.
+// New returns the handler for all routes. The server must wrap it with [UniformErrors].
 func New(o Options) http.Handler { return newAPI(o).handler() }
 
 func newAPI(o Options) *api {
@@ -162,7 +162,7 @@ const (
 // route is an HTTP route with its handler and the permission that it requires.
 type route struct {
 	pattern    string // method and path, as in http.ServeMux
-	handler    http.Handler
+	handler    handler
 	permission permission
 	// perCluster is true if the route is about one cluster and is also served under /api/v1/clusters/{cluster}.
 	perCluster bool
@@ -171,13 +171,9 @@ type route struct {
 }
 
 func (a *api) routes() []route {
-	// Both of the following handler wrappers apply the API's rate and concurrency limits.
-	read := func(f func(*apiRequest) (any, error)) http.Handler { return a.withLimits(a.cachedHandler(f)) }
-	mutate := func(f func(http.ResponseWriter, *http.Request) error) http.Handler {
-		return a.withLimits(a.jsonErrors(f))
-	}
+	read := func(f func(*apiRequest) (any, error)) handler { return a.withLimits(a.cachedHandler(f)) }
 	table := []route{
-		{pattern: "GET /health", permission: permNone, handler: a.jsonErrors(a.health)},
+		{pattern: "GET /health", permission: permNone, handler: a.health},
 		{pattern: "GET /api/v1/cluster/status", permission: permRead, handler: read(a.status), perCluster: true},
 		{pattern: "GET /api/v1/cluster/members", permission: permRead, handler: read(withView(a.members)), perCluster: true},
 		{pattern: "GET /api/v1/cluster/members/{id}", permission: permRead, handler: read(withView(a.getMember)), perCluster: true},
@@ -191,30 +187,30 @@ func (a *api) routes() []route {
 		{pattern: "GET /api/v1/alerts", permission: permRead, handler: read(a.activeAlerts), perCluster: true},
 		{pattern: "GET /api/v1/alerts/history", permission: permRead, handler: read(a.alertHistory), perCluster: true},
 		{pattern: "GET /api/v1/events", permission: permRead, handler: read(a.events), perCluster: true},
-		{pattern: "GET /api/v1/events/stream", permission: permRead, handler: a.jsonErrors(a.eventStream), perCluster: true}, // streams are limited separately
+		{pattern: "GET /api/v1/events/stream", permission: permRead, handler: a.eventStreams.limitStreams(a.eventStream), perCluster: true},
 		{pattern: "GET /api/v1/clusters", permission: permRead, handler: read(a.clusters)},
 		{pattern: "GET /api/v1/clusters/{cluster}", permission: permRead, handler: read(withView(a.getCluster))},
 		{pattern: "GET /api/v1/silences", permission: permRead, handler: read(a.silences)},
 		{pattern: "GET /api/v1/performance/benchmark", permission: permRead, handler: read(a.benchmarks)},
-		{pattern: "POST /api/v1/performance/benchmark", permission: permChange, handler: mutate(a.startBenchmark)},
+		{pattern: "POST /api/v1/performance/benchmark", permission: permChange, handler: a.withLimits(a.startBenchmark)},
 		{pattern: "GET /api/v1/performance/benchmark/{id}", permission: permRead, handler: read(a.getBenchmark)},
-		{pattern: "DELETE /api/v1/performance/benchmark/{id}", permission: permChange, handler: mutate(a.cancelBenchmark)},
+		{pattern: "DELETE /api/v1/performance/benchmark/{id}", permission: permChange, handler: a.withLimits(a.cancelBenchmark)},
 		{pattern: "GET /api/v1/operations", permission: permRead, handler: read(a.operations)},
-		{pattern: "POST /api/v1/operations", permission: permChange, handler: mutate(a.planOperation)},
+		{pattern: "POST /api/v1/operations", permission: permChange, handler: a.withLimits(a.planOperation)},
 		{pattern: "GET /api/v1/operations/{id}", permission: permRead, handler: read(a.getOperation)},
-		{pattern: "POST /api/v1/operations/{id}/start", permission: permChange, handler: mutate(a.startOperation)},
-		{pattern: "DELETE /api/v1/operations/{id}", permission: permChange, handler: mutate(a.cancelOperation)},
+		{pattern: "POST /api/v1/operations/{id}/start", permission: permChange, handler: a.withLimits(a.startOperation)},
+		{pattern: "DELETE /api/v1/operations/{id}", permission: permChange, handler: a.withLimits(a.cancelOperation)},
 		{pattern: "GET /api/v1/remedies", permission: permRead, handler: read(withView(a.remedies)), perCluster: true},
-		{pattern: "POST /api/v1/remedies/{policy}", permission: permChange, handler: mutate(a.approveRemedy), perCluster: true},
+		{pattern: "POST /api/v1/remedies/{policy}", permission: permChange, handler: a.withLimits(a.approveRemedy), perCluster: true},
 		{pattern: "GET /api/v1/version", permission: permRead, handler: read(a.version)},
 		{pattern: "GET /api/v1/audit", permission: permAudit, handler: read(a.auditLog)},
 		{pattern: "GET /api/v1/config", handler: read(a.configuration)},
 		{pattern: "GET /api/v1/openapi.yaml", permission: permRead, handler: read(a.serveOpenAPI)},
-		{pattern: "POST " + WebhookPath, permission: permSendAlerts, handler: a.Alerts},
+		{pattern: "POST " + WebhookPath, permission: permSendAlerts, handler: infallible(a.Alerts)},
 
-		{pattern: "GET /-/healthy", permission: permNone, handler: http.HandlerFunc(serveHealthy)},
-		{pattern: "GET /-/ready", permission: permNone, handler: http.HandlerFunc(a.ready)},
-		{pattern: "POST /-/reload", permission: permReload, handler: httpserver.Handler(a.Logger, a.reload)},
+		{pattern: "GET /-/healthy", permission: permNone, handler: serveHealthy},
+		{pattern: "GET /-/ready", permission: permNone, handler: a.ready},
+		{pattern: "POST /-/reload", permission: permReload, handler: a.reload},
 	}
 	for _, r := range table {
 		if r.perCluster {
@@ -228,26 +224,24 @@ func (a *api) routes() []route {
 // exportRoutes returns the routes for Prometheus. If the export is disabled, the routes return an error that
 // explains why the scrape failed.
 func (a *api) exportRoutes() []route {
-	if a.NoExport {
-		var table []route
-		for _, path := range []string{a.Settings.MetricsPath(), "/probe", "/sd", "/proxy"} {
-			table = append(table, route{pattern: "GET " + path, handler: http.HandlerFunc(serveExportDisabled)})
-		}
-		return table
-	}
+	metrics := a.Exporter.Handler(collector.HandlerOptions{Source: a.Fleet.Views, Cap: a.ScrapeCap, Logger: a.Logger})
 	scrapes := &parameterLogger{log: a.Logger}
-	return []route{
-		{pattern: "GET " + a.Settings.MetricsPath(), handler: scrapes.logUnknown(a.Exporter.Handler(collector.HandlerOptions{
-			Source: a.Fleet.Views, Cap: a.ScrapeCap, Logger: a.Logger,
-		}), "name[]")},
-		{pattern: "GET /probe", handler: scrapes.logUnknown(http.HandlerFunc(a.probe), "target", "cluster", "name[]")},
-		{pattern: "GET /sd", handler: http.HandlerFunc(a.discovery)},
-		{pattern: "GET /proxy", handler: http.HandlerFunc(a.proxy)},
+	table := []route{
+		{pattern: "GET " + a.Settings.MetricsPath(), handler: scrapes.logUnknown(infallible(metrics), "name[]")},
+		{pattern: "GET /probe", handler: scrapes.logUnknown(a.probe, "target", "cluster", "name[]")},
+		{pattern: "GET /sd", handler: a.discovery},
+		{pattern: "GET /proxy", handler: a.proxy},
 	}
+	if a.NoExport {
+		for i := range table {
+			table[i].handler = refuseExport
+		}
+	}
+	return table
 }
 
-func serveExportDisabled(w http.ResponseWriter, _ *http.Request) {
-	http.Error(w, "Metrics are not served: features.prometheus_export is false in the configuration.", http.StatusNotFound)
+func refuseExport(http.ResponseWriter, *http.Request) error {
+	return newProblem(http.StatusNotFound, "", "Metrics are not served: features.prometheus_export is false in the configuration.")
 }
 
 // newMux returns a handler that serves each route to the callers that have its permission. Unknown paths and
@@ -273,10 +267,10 @@ func (a *api) newMux() http.Handler {
 			allowed = append(allowed, http.MethodHead)
 		}
 		slices.Sort(allowed)
-		mux.Handle(path, a.jsonErrors(notAllowed(append(allowed, http.MethodOptions))))
+		mux.Handle(path, a.sendingErrors(notAllowed(append(allowed, http.MethodOptions))))
 	}
 
-	mux.Handle("/api/", a.jsonErrors(notFound))
+	mux.Handle("/api/", a.sendingErrors(notFound))
 	return mux
 }
 
@@ -297,42 +291,25 @@ func (a *api) handler() http.Handler {
 		a.Auditor.Refused(r, &refused.response)
 		return refused
 	}
-	csrf.SetDenyHandler(a.errorsByPath(deny))
+	csrf.SetDenyHandler(a.sendingErrors(deny))
 
-	everything := csrf.Handler(a.withCallerScope(a.newMux()))
-	forAPI := withRequestID(withCORS(a.Settings.CORS, everything))
-	return a.withPrefix(splitByAPI(forAPI, everything))
-}
-
-// errorsByPath wraps f so that its errors are sent as JSON on API paths and as plain text elsewhere.
-func (a *api) errorsByPath(f func(http.ResponseWriter, *http.Request) error) http.Handler {
-	return splitByAPI(a.jsonErrors(f), httpserver.Handler(a.Logger, f))
-}
-
-// splitByAPI serves the paths of the API with one handler, and all others with another.
-func splitByAPI(apiHandler, others http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if isAPIPath(r.URL.Path) {
-			apiHandler.ServeHTTP(w, r)
-			return
-		}
-		others.ServeHTTP(w, r)
-	})
+	return a.withPrefix(withCORS(a.Settings.CORS, csrf.Handler(a.withCallerScope(a.newMux()))))
 }
 
 // isAPIPath reports whether a path belongs to the API, where every error is JSON.
 func isAPIPath(path string) bool { return strings.HasPrefix(path, "/api/") || path == "/health" }
 
-func serveHealthy(w http.ResponseWriter, _ *http.Request) {
+func serveHealthy(w http.ResponseWriter, _ *http.Request) error {
 	_, _ = fmt.Fprintln(w, "etcd-monitor is healthy.")
+	return nil
 }
 
-func (a *api) ready(w http.ResponseWriter, _ *http.Request) {
+func (a *api) ready(w http.ResponseWriter, _ *http.Request) error {
 	if !a.Fleet.Ready() {
-		http.Error(w, "etcd-monitor is starting: not every cluster has been observed yet.", http.StatusServiceUnavailable)
-		return
+		return newProblem(http.StatusServiceUnavailable, "", "etcd-monitor is starting: not every cluster has been observed yet.")
 	}
 	_, _ = fmt.Fprintln(w, "etcd-monitor is ready.")
+	return nil
 }
 
 // reload reloads the configuration. If that fails, it responds with 500 and the reason.

@@ -196,7 +196,7 @@ func (a *api) requireOperatorOn(may *rights, name string) error {
 
 // withAuthorization serves a route only to callers with its permission.
 func (a *api) withAuthorization(rt *route) http.Handler {
-	return a.errorsByPath(func(w http.ResponseWriter, r *http.Request) error {
+	return a.sendingErrors(func(w http.ResponseWriter, r *http.Request) error {
 		err := a.authorize(r, rt.permission)
 		if err == nil {
 			// Reject a malformed query. URL.Query would silently drop the malformed parameter, such as the
@@ -204,8 +204,7 @@ func (a *api) withAuthorization(rt *route) http.Handler {
 			if _, malformed := url.ParseQuery(r.URL.RawQuery); malformed != nil && rt.permission != permNone {
 				return newProblem(http.StatusBadRequest, "invalid_parameter", "the query string is malformed: percent-encode any '%%' or ';' in parameter values")
 			}
-			rt.handler.ServeHTTP(w, r)
-			return nil
+			return rt.handler(w, r)
 		}
 
 		if rt.isPage && a.Login != nil && strings.Contains(r.Header.Get("Accept"), "text/html") {

@@ -85,18 +85,15 @@ func (b *benchmarkRequest) config(c benchmark.Config, maxOps int64) (benchmark.C
 
 	switch {
 	case c.Ops <= 0:
-		return c, newProblem(http.StatusBadRequest, "invalid_parameter", "operations is %d, but must be positive", c.Ops).withDetail("param", "operations")
+		return c, invalidParameter("operations", "operations is %d, but must be positive", c.Ops)
 	case c.Ops > maxOps:
-		return c, newProblem(http.StatusBadRequest, "invalid_parameter",
-			"operations is %d, but benchmark.max_api_operations allows at most %d", c.Ops, maxOps).withDetail("param", "operations")
+		return c, invalidParameter("operations", "operations is %d, but benchmark.max_api_operations allows at most %d", c.Ops, maxOps)
 	case int64(c.Connections)*int64(c.Clients) > maxBenchmarkClients:
-		return c, newProblem(http.StatusBadRequest, "invalid_parameter",
-			"connections multiplied by clients must be at most %d concurrent requests", maxBenchmarkClients).withDetail("param", "clients")
+		return c, invalidParameter("clients", "connections multiplied by clients must be at most %d concurrent requests", maxBenchmarkClients)
 	case c.ValueSize > maxBenchmarkValueBytes:
-		return c, newProblem(http.StatusBadRequest, "invalid_parameter", "value_size must be at most %d bytes", maxBenchmarkValueBytes).withDetail("param", "value_size")
+		return c, invalidParameter("value_size", "value_size must be at most %d bytes", maxBenchmarkValueBytes)
 	case c.BytesInFlight() > maxBenchmarkMiB<<20:
-		return c, newProblem(http.StatusBadRequest, "invalid_parameter",
-			"the keys and values in flight must be at most %d MiB: lower value_size or clients", maxBenchmarkMiB).withDetail("param", "value_size")
+		return c, invalidParameter("value_size", "the keys and values in flight must be at most %d MiB: lower value_size or clients", maxBenchmarkMiB)
 	}
 	if err := c.Validate(); err != nil {
 		return c, newProblem(http.StatusBadRequest, "invalid_parameter", "%s", fieldNameReplacer.Replace("\n" + err.Error())[1:])

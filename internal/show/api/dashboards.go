@@ -2,6 +2,7 @@ package api
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"net/http"
 	"strings"
@@ -10,7 +11,7 @@ import (
 )
 
 // dashboard serves a Grafana dashboard as JSON. The page /dashboards/ lists them.
-func (a *api) dashboard(w http.ResponseWriter, r *http.Request) {
+func (a *api) dashboard(w http.ResponseWriter, r *http.Request) error {
 	// Label settings are fixed at startup, as they are for the metrics, but the limits are updated on reload.
 	site := a.Site
 	if file := a.Configuration(); file != nil {
@@ -21,12 +22,11 @@ func (a *api) dashboard(w http.ResponseWriter, r *http.Request) {
 	text, err := dashboards.Render(name, "", site)
 	switch {
 	case !isJSON || errors.Is(err, fs.ErrNotExist):
-		http.NotFound(w, r)
+		return newProblem(http.StatusNotFound, "", "404 page not found")
 	case err != nil:
-		a.Logger.Error("cannot load dashboard", "name", name, "err", err)
-		http.Error(w, "cannot load the dashboard; see the log", http.StatusInternalServerError)
-	default:
-		w.Header().Set("Content-Type", "application/json")
-		_, _ = w.Write(text)
+		return newProblem(http.StatusInternalServerError, "", "cannot load the dashboard; see the log").withCause(fmt.Errorf("%s: %w", name, err))
 	}
+	w.Header().Set("Content-Type", "application/json")
+	_, _ = w.Write(text)
+	return nil
 }

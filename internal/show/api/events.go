@@ -179,12 +179,6 @@ func (a *api) eventStream(w http.ResponseWriter, r *http.Request) error {
 		return nil
 	}
 
-	leave, err := a.eventStreams.admitStream(w, r)
-	if err != nil {
-		return err
-	}
-	defer leave()
-
 	return httpserver.Stream(w, r, func(ctx context.Context, w io.Writer) error {
 		// Send the current event ID at once, so that a client that is disconnected before the first event can
 		// resume without missing any.

@@ -19,7 +19,7 @@ func TestDisabledExportExplainsScrapeFailure(t *testing.T) {
 	for _, r := range a.exportRoutes() {
 		_, path, _ := strings.Cut(r.pattern, " ")
 		w := httptest.NewRecorder()
-		r.handler.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, nil))
+		a.sendingErrors(r.handler).ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, nil))
 		if w.Code != http.StatusNotFound || !strings.Contains(w.Body.String(), "features.prometheus_export") {
 			t.Errorf("%s: %d %s", path, w.Code, w.Body)
 		}

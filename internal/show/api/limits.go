@@ -34,7 +34,7 @@ func withRequestID(next http.Handler) http.Handler {
 
 var isRequestID = lazyregexp.New(`^[0-9A-Za-z._-]{1,64}$`).MatchString
 
-// withCORS allows requests from pages of other origins, as configured (CORS).
+// withCORS allows requests to the API from pages of other origins, as configured (CORS).
 func withCORS(c config.CORS, next http.Handler) http.Handler {
 	if len(c.Origins) == 0 {
 		return next
@@ -43,6 +43,11 @@ func withCORS(c config.CORS, next http.Handler) http.Handler {
 	all := slices.Contains(c.Origins, "*")
 	methods, headers := strings.Join(c.Methods, ", "), strings.Join(c.Headers, ", ")
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !isAPIPath(r.URL.Path) {
+			next.ServeHTTP(w, r)
+			return
+		}
+
 		origin, h := r.Header.Get("Origin"), w.Header()
 		allowed := origin != "" && (all || slices.Contains(c.Origins, origin))
 		if !all {
@@ -124,14 +129,17 @@ func (p *concurrencyLimiter) release(client string) {
 	}
 }
 
-// admitStream takes a slot for the stream that r requests. The caller must call release when the stream ends.
-func (p *concurrencyLimiter) admitStream(w http.ResponseWriter, r *http.Request) (release func(), err error) {
-	client := clientOf(r)
-	if !p.acquire(client) {
-		w.Header().Set("Connection", "close") // an idle connection would count towards the limit shared with other clients
-		return nil, newProblem(http.StatusServiceUnavailable, "too_many_streams", "too many streams are open").withRetryAfter(heartbeatInterval)
+// limitStreams wraps the handler of a stream, which holds a slot until it ends.
+func (p *concurrencyLimiter) limitStreams(stream handler) handler {
+	return func(w http.ResponseWriter, r *http.Request) error {
+		client := clientOf(r)
+		if !p.acquire(client) {
+			w.Header().Set("Connection", "close") // an idle connection would count towards the limit shared with other clients
+			return newProblem(http.StatusServiceUnavailable, "too_many_streams", "too many streams are open").withRetryAfter(heartbeatInterval)
+		}
+		defer p.release(client)
+		return stream(w, r)
 	}
-	return func() { p.release(client) }, nil
 }
 
 func newLimits(c config.API) *limits {
@@ -139,9 +147,9 @@ func newLimits(c config.API) *limits {
 }
 
 // withLimits wraps next with the rate and concurrency limits.
-func (a *api) withLimits(next http.Handler) http.Handler {
+func (a *api) withLimits(next handler) handler {
 	l := a.limits
-	return a.jsonErrors(func(w http.ResponseWriter, r *http.Request) error {
+	return func(w http.ResponseWriter, r *http.Request) error {
 		client := clientOf(r)
 		if wait := l.retryDelay(client); wait > 0 {
 			return newProblem(http.StatusTooManyRequests, "", "too many requests").withRetryAfter(wait)
@@ -150,9 +158,8 @@ func (a *api) withLimits(next http.Handler) http.Handler {
 			return newProblem(http.StatusServiceUnavailable, "", "too many concurrent requests").withRetryAfter(time.Second)
 		}
 		defer l.concurrency.release(client)
-		next.ServeHTTP(w, r)
-		return nil
-	})
+		return next(w, r)
+	}
 }
 
 // retryDelay returns how long a client must wait before its next request; 0 if the request

@@ -17,7 +17,7 @@ import (
 
 // pageRoutes returns the routes for browsers: the status page, dashboards and the login.
 func (a *api) pageRoutes() (table []route) {
-	add := func(pattern string, needs permission, h http.Handler) {
+	add := func(pattern string, needs permission, h handler) {
 		table = append(table, route{pattern: pattern, permission: needs, handler: h, isPage: true})
 	}
 
@@ -33,34 +33,22 @@ func (a *api) pageRoutes() (table []route) {
 		MetricsLink: strings.TrimPrefix(a.Settings.MetricsPath(), "/"),
 	}
 
-	page.Routes(o, func(path string, serve func(http.ResponseWriter, *http.Request) error) {
+	page.Routes(o, func(path string, serve handler) {
 		if strings.HasSuffix(path, "/live") {
-			serve = a.limitPageStreams(serve)
+			serve = a.pageStreams.limitStreams(serve)
 		}
-		add("GET "+path, permRead, httpserver.Handler(a.Logger, serve))
+		add("GET "+path, permRead, serve)
 	})
 
 	if a.Dashboards {
-		add("GET /dashboards/{file}", permRead, http.HandlerFunc(a.dashboard))
+		add("GET /dashboards/{file}", permRead, a.dashboard)
 	}
 	if a.Login != nil {
-		add("GET "+httpserver.LoginPath, permNone, httpserver.Handler(a.Logger, a.Login.Begin))
-		add("GET "+httpserver.CallbackPath, permNone, httpserver.Handler(a.Logger, a.Login.Callback))
-		add("POST "+httpserver.LogoutPath, permNone, httpserver.Handler(a.Logger, a.Login.End))
+		add("GET "+httpserver.LoginPath, permNone, a.Login.Begin)
+		add("GET "+httpserver.CallbackPath, permNone, a.Login.Callback)
+		add("POST "+httpserver.LogoutPath, permNone, a.Login.End)
 	}
 	return table
-}
-
-// limitPageStreams wraps the handler of a page update stream with the limit on concurrent streams.
-func (a *api) limitPageStreams(serve func(http.ResponseWriter, *http.Request) error) func(http.ResponseWriter, *http.Request) error {
-	return func(w http.ResponseWriter, r *http.Request) error {
-		leave, err := a.pageStreams.admitStream(w, r)
-		if err != nil {
-			return err
-		}
-		defer leave()
-		return serve(w, r)
-	}
 }
 
 // benchmarksOf returns the runs of a cluster for its page, newest first.

@@ -23,15 +23,15 @@ type parameterLogger struct {
 }
 
 // logUnknown wraps next, and logs any query parameter that is not listed in names.
-func (p *parameterLogger) logUnknown(next http.Handler, names ...string) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+func (p *parameterLogger) logUnknown(next handler, names ...string) handler {
+	return func(w http.ResponseWriter, r *http.Request) error {
 		for name := range r.URL.Query() {
 			if !slices.Contains(names, name) {
 				p.logIgnored(r.URL.Path, name)
 			}
 		}
-		next.ServeHTTP(w, r)
-	})
+		return next(w, r)
+	}
 }
 
 func (p *parameterLogger) logIgnored(path, name string) {

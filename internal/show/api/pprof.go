@@ -16,7 +16,7 @@ func (a *api) pprofRoutes() []route {
 	}
 
 	profile := func(path string, h http.HandlerFunc) route {
-		return route{pattern: "GET /debug/pprof/" + path, permission: permProfile, isPage: true, handler: validateSecondsParam(httpserver.UntilShutdown(h))}
+		return route{pattern: "GET /debug/pprof/" + path, permission: permProfile, isPage: true, handler: validateSecondsParam(infallible(httpserver.UntilShutdown(h)))}
 	}
 	return []route{
 		profile("", pprof.Index), // It also serves the named profiles, such as heap and goroutine.
@@ -34,15 +34,13 @@ func rejectCmdline(w http.ResponseWriter, _ *http.Request) {
 }
 
 // validateSecondsParam rejects an invalid duration, which package pprof would replace with its default.
-func validateSecondsParam(next http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+func validateSecondsParam(next handler) handler {
+	return func(w http.ResponseWriter, r *http.Request) error {
 		query := r.URL.Query()
 		seconds, err := strconv.ParseInt(query.Get("seconds"), 10, 32)
 		if query.Has("seconds") && (err != nil || seconds <= 0) {
-			http.Error(w, "The seconds parameter must be a positive whole number.", http.StatusBadRequest)
-			return
+			return newProblem(http.StatusBadRequest, "", "The seconds parameter must be a positive whole number.")
 		}
-
-		next.ServeHTTP(w, r)
-	})
+		return next(w, r)
+	}
 }

@@ -16,7 +16,7 @@ func (a *api) withPrefix(routes http.Handler) http.Handler {
 	}
 
 	inside := httpserver.WithPrefix(a.Prefix, routes)
-	outside := splitByAPI(withRequestID(a.jsonErrors(a.outsidePrefix)), httpserver.Handler(a.Logger, a.outsidePrefix))
+	outside := a.sendingErrors(a.outsidePrefix)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasPrefix(path.Clean(r.URL.Path)+"/", a.Prefix+"/") {
 			inside.ServeHTTP(w, r)

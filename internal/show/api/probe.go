@@ -26,24 +26,23 @@ func requiredParam(q url.Values, name string) (string, error) {
 
 // probe serves the metrics of the cluster named by the "target" or "cluster" parameter, like a multi-target
 // exporter. The cluster must be configured: etcd-monitor never connects to an address taken from the URL.
-func (a *api) probe(w http.ResponseWriter, r *http.Request) {
-	q := r.URL.Query()
-	name, err := requiredParam(q, "target")
-	if len(q["cluster"]) > 0 {
-		if len(q["target"]) > 0 {
-			http.Error(w, "the target and cluster parameters are synonyms: use only one of them", http.StatusBadRequest)
-			return
-		}
-		name, err = requiredParam(q, "cluster")
+func (a *api) probe(w http.ResponseWriter, r *http.Request) error {
+	q, param := r.URL.Query(), "target"
+	if q.Has("cluster") {
+		param = "cluster"
 	}
+
+	name, err := requiredParam(q, param)
 	switch {
+	case q.Has("cluster") && q.Has("target"):
+		return newProblem(http.StatusBadRequest, "", "the target and cluster parameters are synonyms: use only one of them")
 	case err != nil:
-		http.Error(w, err.Error(), http.StatusBadRequest)
+		return newProblem(http.StatusBadRequest, "", "%s", err)
 	case !slices.Contains(a.Fleet.Names(), name):
-		a.sendUnknownCluster(w)
-	default:
-		a.clusterMetricsHandler(name).ServeHTTP(w, r)
+		return a.unknownTarget()
 	}
+	a.clusterMetricsHandler(name).ServeHTTP(w, r)
+	return nil
 }
 
 // clusterMetricsHandler returns the handler for the metrics of one cluster. Concurrent scrapes of it
@@ -65,9 +64,9 @@ func (a *api) clusterMetricsHandler(name string) http.Handler {
 	return h.(http.Handler)
 }
 
-// sendUnknownCluster responds with 404 and the list of configured clusters. It does not echo the requested name,
+// unknownTarget returns a 404 error with the list of configured clusters. It does not echo the requested name,
 // which is untrusted input.
-func (a *api) sendUnknownCluster(w http.ResponseWriter) {
+func (a *api) unknownTarget() error {
 	names := slices.Sorted(slices.Values(a.Fleet.Names()))
-	http.Error(w, "there is no cluster with this name; configured clusters: "+strings.Join(names, ", "), http.StatusNotFound)
+	return newProblem(http.StatusNotFound, "", "there is no cluster with this name; configured clusters: %s", strings.Join(names, ", "))
 }

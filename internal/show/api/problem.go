@@ -29,6 +29,11 @@ func newProblem(status int, code, format string, args ...any) *problem {
 	return &problem{response: httpserver.Error{Status: status, Message: fmt.Sprintf(format, args...)}, code: code}
 }
 
+// invalidParameter returns the error for a parameter, or for a field of the body.
+func invalidParameter(name, format string, args ...any) *problem {
+	return newProblem(http.StatusBadRequest, "invalid_parameter", format, args...).withDetail("param", name)
+}
+
 func (p *problem) withDetail(name string, value any) *problem {
 	p.details = map[string]any{name: value}
 	return p
@@ -70,6 +75,28 @@ type errorResponse struct {
 	Timestamp time.Time      `json:"timestamp"`
 }
 
+// handler serves a request, or returns the error to send.
+type handler = func(http.ResponseWriter, *http.Request) error
+
+// infallible adapts a handler that sends its own errors.
+func infallible(h http.Handler) handler {
+	return func(w http.ResponseWriter, r *http.Request) error {
+		h.ServeHTTP(w, r)
+		return nil
+	}
+}
+
+// sendingErrors wraps f so that its errors are sent as JSON on API paths and as plain text elsewhere.
+func (a *api) sendingErrors(f handler) http.Handler {
+	return httpserver.HandlerWithFormat(a.Logger, f, func(w http.ResponseWriter, r *http.Request, e *httpserver.Error, err error) {
+		if isAPIPath(r.URL.Path) {
+			sendProblem(w, r, e, err)
+		} else {
+			e.Send(w)
+		}
+	})
+}
+
 // sendProblem sends an error in the API's JSON format.
 func sendProblem(w http.ResponseWriter, r *http.Request, e *httpserver.Error, err error) {
 	auditRecordOf(r).Reason = e.Message
@@ -101,7 +128,7 @@ func notFound(http.ResponseWriter, *http.Request) error {
 }
 
 // notAllowed handles the methods that a path does not support.
-func notAllowed(methods []string) func(http.ResponseWriter, *http.Request) error {
+func notAllowed(methods []string) handler {
 	allow := strings.Join(methods, ", ")
 	return func(w http.ResponseWriter, r *http.Request) error {
 		w.Header().Set("Allow", allow)

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/collector"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -19,19 +20,16 @@ import (
 // proxy forwards the metrics of a member. It uses the credentials of etcd-monitor, so
 // Prometheus needs no credentials for etcd. Member and cluster must be known;
 // etcd-monitor never connects to an address from the URL.
-func (a *api) proxy(w http.ResponseWriter, r *http.Request) {
+func (a *api) proxy(w http.ResponseWriter, r *http.Request) error {
 	q := r.URL.Query()
-	name, err := requiredParam(q, "cluster")
+	name, nameErr := requiredParam(q, "cluster")
 	id, idErr := requiredParam(q, "member")
-	err = errors.Join(err, idErr)
-	if err != nil {
-		http.Error(w, err.Error(), http.StatusBadRequest)
-		return
+	if err := errors.Join(nameErr, idErr); err != nil {
+		return newProblem(http.StatusBadRequest, "", "%s", err)
 	}
 	member, err := strconv.ParseUint(id, 16, 64)
 	if err != nil {
-		http.Error(w, "parameter member is not a hexadecimal member ID", http.StatusBadRequest)
-		return
+		return newProblem(http.StatusBadRequest, "", "parameter member is not a hexadecimal member ID")
 	}
 
 	ctx, cancel := context.WithTimeout(r.Context(), collector.ScrapeTime(r.Header, a.ScrapeCap()))
@@ -39,19 +37,19 @@ func (a *api) proxy(w http.ResponseWriter, r *http.Request) {
 	body, err := a.memberMetrics(r.WithContext(ctx), name, cluster.ID(member))
 	switch {
 	case errors.Is(err, fleet.ErrUnknownCluster):
-		a.sendUnknownCluster(w)
+		return a.unknownTarget()
 	case errors.Is(err, fleet.ErrUnknownMember):
-		http.Error(w, err.Error(), http.StatusNotFound)
+		return newProblem(http.StatusNotFound, "", "%s", err)
 	case errors.Is(err, errBusy):
-		w.Header().Set("Retry-After", "1")
-		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		return newProblem(http.StatusServiceUnavailable, "", "%s", err).withRetryAfter(time.Second)
 	case err != nil:
 		a.Logger.Debug("cannot proxy member metrics", "cluster", name, "member_id", id, "err", err)
-		http.Error(w, "cannot read the member's metrics", proxyStatus(err))
-	default:
-		w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
-		body.Send(w)
+		return newProblem(proxyStatus(err), "", "cannot read the member's metrics")
 	}
+
+	w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
+	body.Send(w)
+	return nil
 }
 
 // memberMetrics waits for a free proxy slot, then reads a member's metrics into a buffer of limited size.

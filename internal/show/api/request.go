@@ -45,7 +45,7 @@ func (a *api) newRequest(r *http.Request) *apiRequest {
 
 func (q *apiRequest) rejectParam(name, format string, args ...any) {
 	if q.err == nil {
-		q.err = newProblem(http.StatusBadRequest, "invalid_parameter", "parameter "+name+" "+format, args...).withDetail("param", name)
+		q.err = invalidParameter(name, "parameter "+name+" "+format, args...)
 	}
 }
 
@@ -57,7 +57,7 @@ func (q *apiRequest) validateParams() error {
 	}
 	for _, name := range slices.Sorted(maps.Keys(q.params)) {
 		if !q.readParams[name] {
-			return newProblem(http.StatusBadRequest, "invalid_parameter", "this path does not support one of the parameters").withDetail("param", truncate(name))
+			return invalidParameter(truncate(name), "this path does not support one of the parameters")
 		}
 	}
 	return nil

@@ -25,8 +25,8 @@ type typedBody struct {
 
 // cachedHandler serves the result of f. A response built from Views is cached for as long as those Views are
 // fresh, because most clients send the same requests.
-func (a *api) cachedHandler(f func(*apiRequest) (any, error)) http.Handler {
-	return a.jsonErrors(func(w http.ResponseWriter, r *http.Request) error {
+func (a *api) cachedHandler(f func(*apiRequest) (any, error)) handler {
+	return func(w http.ResponseWriter, r *http.Request) error {
 		key := r.URL.Path + "?" + r.URL.RawQuery
 		if e, ok := a.cache.Get(key, time.Now()); ok {
 			e.write(w, r)
@@ -53,12 +53,7 @@ func (a *api) cachedHandler(f func(*apiRequest) (any, error)) http.Handler {
 		}
 		e.write(w, r)
 		return nil
-	})
-}
-
-// jsonErrors wraps f so that its errors are sent in the API's JSON format.
-func (a *api) jsonErrors(f func(http.ResponseWriter, *http.Request) error) http.Handler {
-	return httpserver.HandlerWithFormat(a.Logger, f, sendProblem)
+	}
 }
 
 // encodedResponse is a response body with its headers.

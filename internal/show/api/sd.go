@@ -10,23 +10,16 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
-// targetGroup is an element of Prometheus' HTTP service discovery.
-type targetGroup struct {
-	Targets []string          `json:"targets"`
-	Labels  map[string]string `json:"labels"`
-}
-
 // discovery serves Prometheus HTTP service discovery, with one /proxy target per member. At startup and after
 // a reload, it responds with 503 until every cluster has been observed once, so that Prometheus keeps its
 // previous targets.
-func (a *api) discovery(w http.ResponseWriter, r *http.Request) {
+func (a *api) discovery(w http.ResponseWriter, r *http.Request) error {
 	views := a.Fleet.Latest()
 	if !a.Fleet.Ready() || slices.ContainsFunc(views, func(v fleet.View) bool { return v.Verdict.Start.IsZero() }) {
-		http.Error(w, "etcd-monitor is starting or stuck: not every cluster has a recent observation", http.StatusServiceUnavailable)
-		return
+		return newProblem(http.StatusServiceUnavailable, "", "etcd-monitor is starting or stuck: not every cluster has a recent observation")
 	}
 
-	host, scheme, prefix := r.Host, "http", a.Prefix
+	host, scheme := r.Host, "http"
 	if r.TLS != nil {
 		scheme = "https"
 	}
@@ -34,19 +27,17 @@ func (a *api) discovery(w http.ResponseWriter, r *http.Request) {
 		host, scheme = u.Host, u.Scheme
 	}
 
-	groups := []targetGroup{}
+	groups := []object{}
 	for _, view := range views {
 		for i := range view.Verdict.Members {
 			if m := &view.Verdict.Members[i]; m.Started && hasMetrics(&view, m) {
-				groups = append(groups, a.memberTarget(host, scheme, prefix, &view, m))
+				groups = append(groups, a.memberTarget(host, scheme, &view, m))
 			}
 		}
 	}
 
 	w.Header().Set("Content-Type", "application/json")
-	if err := json.NewEncoder(w).Encode(groups); err != nil {
-		a.Logger.Debug("cannot write service discovery response", "err", err)
-	}
+	return json.NewEncoder(w).Encode(groups)
 }
 
 // hasMetrics reports whether etcd-monitor can reach the member's own metrics. Members that it has never
@@ -57,14 +48,14 @@ func hasMetrics(v *fleet.View, m *cluster.Member) bool {
 
 // memberTarget returns the target group for one member, including the cluster's configured labels.
 // Configuration validation ensures that those do not collide with the labels set here.
-func (a *api) memberTarget(host, scheme, prefix string, v *fleet.View, m *cluster.Member) targetGroup {
+func (a *api) memberTarget(host, scheme string, v *fleet.View, m *cluster.Member) object {
 	name, id := v.Verdict.Cluster, m.ID.String()
 	labels := map[string]string{
-		"__metrics_path__": prefix + "/proxy", "__scheme__": scheme,
+		"__metrics_path__": a.Prefix + "/proxy", "__scheme__": scheme,
 		"__param_cluster": name, "__param_member": id,
 		a.Site.Label(): name, "member": m.Label, "member_id": id,
 		"instance": name + "/" + m.Label, "via": "proxy",
 	}
 	maps.Copy(labels, v.Labels)
-	return targetGroup{Targets: []string{host}, Labels: labels}
+	return object{known("targets", []string{host}), known("labels", labels)}
 }

@@ -12,7 +12,7 @@ import (
 
 // UniformErrors returns middleware for the whole server. On API paths, it converts errors from other code to
 // the API's JSON format. This covers the server's own checks, the alert receiver, net/http's handlers and
-// panics.
+// panics. It also gives these requests their ID.
 func UniformErrors(prefix string, log *slog.Logger) func(http.Handler) http.Handler {
 	return func(next http.Handler) http.Handler {
 		uniform := withRequestID(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
