@@ -36,8 +36,8 @@ const (
 	maxBenchmarkMiB        = 70 // keys and values in flight, which transactions and ranges multiply
 )
 
-// benchmarkRequest is the body of a request to start a benchmark. Omitted settings take their defaults from
-// the configuration.
+// benchmarkRequest is the body of a request to start a benchmark. Its settings point into a benchmark.Config, so
+// those that the body omits keep their defaults.
 type benchmarkRequest struct {
 	Cluster      string   `json:"cluster"`
 	Type         *string  `json:"type"`
@@ -52,22 +52,21 @@ type benchmarkRequest struct {
 	Wait         bool     `json:"wait"`
 }
 
-func setIfGiven[T any](to *T, v *T) {
-	if v != nil {
-		*to = *v
+// newBenchmarkRequest returns a request that decodes into c.
+func newBenchmarkRequest(c *benchmark.Config, maxOps int64) *benchmarkRequest {
+	if c.Ops == 0 { // the configured run is time-based, but API runs use an operation count
+		c.Ops, c.Duration = benchmark.Default().Ops, 0
+	}
+	c.Ops = min(c.Ops, maxOps)
+
+	return &benchmarkRequest{
+		Type: &c.Type, Operations: &c.Ops, Connections: &c.Connections, Clients: &c.Clients,
+		KeySize: &c.KeySize, ValueSize: &c.ValueSize, RateLimit: &c.Rate, ReadRatio: &c.ReadRatio,
 	}
 }
 
-// config returns the settings of the requested run, or an error if they exceed the limits.
+// config completes the decoded settings, or returns an error if they exceed the limits.
 func (b *benchmarkRequest) config(c benchmark.Config, maxOps int64) (benchmark.Config, error) {
-	setIfGiven(&c.Type, b.Type)
-	setIfGiven(&c.Connections, b.Connections)
-	setIfGiven(&c.Clients, b.Clients)
-	setIfGiven(&c.KeySize, b.KeySize)
-	setIfGiven(&c.ValueSize, b.ValueSize)
-	setIfGiven(&c.Rate, b.RateLimit)
-	setIfGiven(&c.ReadRatio, b.ReadRatio)
-
 	c.Type = config.BenchmarkType(c.Type)
 	if b.TargetLeader != nil {
 		c.EndpointMode = benchmark.AllEndpoints
@@ -75,12 +74,6 @@ func (b *benchmarkRequest) config(c benchmark.Config, maxOps int64) (benchmark.C
 			c.EndpointMode = benchmark.LeaderOnly
 		}
 	}
-
-	if c.Ops == 0 { // the configured run is time-based, but API runs use an operation count
-		c.Ops, c.Duration = benchmark.Default().Ops, 0
-	}
-	c.Ops = min(c.Ops, maxOps)
-	setIfGiven(&c.Ops, b.Operations)
 	c.Fuse.Alarm, c.Fuse.LeaderChange = true, true // The run is unattended, so stop it on an alarm or leader change.
 
 	switch {
@@ -112,15 +105,16 @@ var fieldNameReplacer = strings.NewReplacer(
 // startBenchmark begins a run. If the request sets "wait", it waits for the run to end.
 func (a *api) startBenchmark(w http.ResponseWriter, r *http.Request) error {
 	q := a.newRequest(r)
-	var b benchmarkRequest
-	if err := q.parseBody(w, &b, &b.Cluster); err != nil {
+	c := a.Benchmarks.Defaults()
+	b := newBenchmarkRequest(&c, a.Settings.MaxBenchmarkOps)
+	if err := q.parseBody(w, b, &b.Cluster); err != nil {
 		return err
 	}
 	if err := a.authorizeChange(r, b.Cluster); err != nil {
 		return err
 	}
 
-	c, err := b.config(a.Benchmarks.Defaults(), a.Settings.MaxBenchmarkOps)
+	c, err := b.config(c, a.Settings.MaxBenchmarkOps)
 	if err != nil {
 		return err
 	}

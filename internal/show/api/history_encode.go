@@ -4,6 +4,9 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"encoding/json/jsontext"
+	jsonv2 "encoding/json/v2"
+	"io"
 	"strconv"
 	"time"
 
@@ -12,48 +15,38 @@ import (
 
 // encode compresses the text as it is written, so that a long history never exists as a whole text.
 func (h *historyResponse) encode(format string) (typedBody, error) {
-	t, writeAll := typedBody{contentType: "application/json"}, h.writeJSON
+	t, write := typedBody{contentType: "application/json"}, h.writeJSON
 	if format == "csv" {
-		t, writeAll = typedBody{contentType: csvType, partial: h.Partial}, h.writeCSV
+		t, write = typedBody{contentType: csvType, partial: h.Partial}, h.writeCSV
 	}
 
 	var packed bytes.Buffer
-	z := compress.NewWriter(&packed)
-	err := writeAll(func(text []byte) {
-		_, _ = z.Write(text) // Close returns the error
-		t.plainSize += len(text)
-	})
-	err = cmp.Or(err, z.Close())
-	t.body = packed.Bytes()
+	text := &countingWriter{WriteCloser: compress.NewWriter(&packed)}
+	err := cmp.Or(write(text), text.Close())
+	t.body, t.plainSize = packed.Bytes(), text.written
 	return t, err
 }
 
-// writeJSON encodes one series at a time. They are the last field.
-func (h *historyResponse) writeJSON(write func([]byte)) error {
-	head := *h
-	head.Series = []series{}
-	text, err := json.Marshal(head)
-	if err != nil {
-		return err
-	}
-	write(bytes.TrimSuffix(text, []byte("]}")))
+type countingWriter struct {
+	io.WriteCloser
 
-	for i, s := range h.Series {
-		if i > 0 {
-			write([]byte(","))
-		}
-		if text, err = json.Marshal(s); err != nil {
-			return err
-		}
-		write(text)
-	}
-	write([]byte("]}\n"))
-	return nil
+	written int
+}
+
+// Write implements io.Writer.
+func (w *countingWriter) Write(text []byte) (int, error) {
+	w.written += len(text)
+	return w.WriteCloser.Write(text)
+}
+
+// writeJSON uses an encoder that writes as it goes, whereas that of encoding/json would collect the text.
+func (h *historyResponse) writeJSON(w io.Writer) error {
+	return jsonv2.MarshalEncode(jsontext.NewEncoder(w, json.DefaultOptionsV1()), h)
 }
 
 // writeCSV encodes the names once for each series. Times and values need no quoting.
-func (h *historyResponse) writeCSV(write func([]byte)) error {
-	write([]byte("time,cluster,member,metric,value\n"))
+func (h *historyResponse) writeCSV(w io.Writer) error {
+	_, _ = io.WriteString(w, "time,cluster,member,metric,value\n") // Close returns the error
 
 	var line []byte
 	for _, s := range h.Series {
@@ -66,7 +59,7 @@ func (h *historyResponse) writeCSV(write func([]byte)) error {
 		for _, p := range s.Points {
 			line = append(time.UnixMilli(int64(p[0]*1000)).UTC().AppendFormat(line[:0], time.RFC3339), names...)
 			line = append(strconv.AppendFloat(line, p[1], 'g', -1, 64), '\n')
-			write(line)
+			_, _ = w.Write(line)
 		}
 	}
 	return nil

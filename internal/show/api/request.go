@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"encoding/json/jsontext"
+	jsonv2 "encoding/json/v2"
 	"errors"
 	"fmt"
 	"io"
@@ -265,37 +267,12 @@ func readJSON(w http.ResponseWriter, r *http.Request, into any) error {
 // strictJSON decodes one object without unknown or duplicate keys. encoding/json would
 // use the last duplicate, but a proxy may have checked the first.
 func strictJSON(body []byte, into any) error {
-	d := json.NewDecoder(bytes.NewReader(body))
-	if t, err := d.Token(); err != nil || t != json.Delim('{') {
+	if !bytes.HasPrefix(bytes.TrimSpace(body), []byte("{")) {
 		return errors.New("the body must be one JSON object")
 	}
-
-	seen := map[string]bool{}
-	for d.More() {
-		key, err := d.Token()
-		if err != nil {
-			return errors.New("the body is not valid JSON")
-		}
-		name, _ := key.(string) // a key is always a string
-		// encoding/json matches keys case-insensitively, and even treats ſ as s.
-		name = strings.ToLower(strings.ToUpper(name))
-		if seen[name] {
-			return fmt.Errorf("duplicate key %q", truncate(name))
-		}
-		seen[name] = true
-		var value json.RawMessage
-		if err := d.Decode(&value); err != nil {
-			return errors.New("the body is not valid JSON")
-		}
-	}
-
-	d = json.NewDecoder(bytes.NewReader(body))
-	d.DisallowUnknownFields()
-	if err := d.Decode(into); err != nil {
+	err := jsonv2.Unmarshal(body, into, json.DefaultOptionsV1(), jsonv2.RejectUnknownMembers(true), jsontext.AllowDuplicateNames(false))
+	if err != nil {
 		return fmt.Errorf("invalid request body: %w", err)
-	}
-	if _, err := d.Token(); !errors.Is(err, io.EOF) {
-		return errors.New("unexpected data after the JSON object")
 	}
 	return nil
 }
