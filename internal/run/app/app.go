@@ -177,10 +177,9 @@ func assemble(o Options, naming *config.Naming, stored storage) (*App, error) {
 	}
 	a.alerts = alert.New(alerts)
 
-	a.alertmanager = alert.NewAlertmanager(o.Alertmanagers, naming)
+	a.alertmanager = alert.NewAlertmanager(o.Alertmanagers, naming, o.Logger)
 	var source page.Alertmanager
 	if a.alertmanager != nil {
-		a.alertmanager.SetLogger(o.Logger)
 		source = a.alertmanager
 	}
 

@@ -1,6 +1,7 @@
 package alert
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -10,6 +11,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/webclient"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -58,19 +61,15 @@ type cachedResponse[T any] struct {
 }
 
 // NewAlertmanager returns a client for the Alertmanager instances at urls, or nil if urls is empty.
-func NewAlertmanager(urls []string, naming *config.Naming) *Alertmanager {
+func NewAlertmanager(urls []string, naming *config.Naming, log *slog.Logger) *Alertmanager {
 	if len(urls) == 0 {
 		return nil
 	}
 	limit := requestTimeout / time.Duration(len(urls)) // so that a hung instance leaves time for the next
 	client := webclient.New(http.DefaultTransport, limit, maxResponseBytes)
 	client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	return &Alertmanager{urls: urls, naming: naming, client: client, log: slog.New(slog.DiscardHandler)}
+	return &Alertmanager{urls: urls, naming: naming, client: client, log: log}
 }
-
-// SetLogger sets the logger that reports when requests start failing and when they recover. Call it before the
-// first request.
-func (a *Alertmanager) SetLogger(log *slog.Logger) { a.log = log }
 
 // Close closes idle connections.
 func (a *Alertmanager) Close() {
@@ -113,8 +112,7 @@ func (a *Alertmanager) activeOf(g gettableAlert) Active {
 	}
 }
 
-// fetchCached returns the cached response if it is recent enough. Otherwise it tries the instances in order until
-// one responds, since all instances of an Alertmanager cluster have the same data.
+// fetchCached returns the cached response if it is recent enough, and otherwise fetches a new one.
 func fetchCached[From, To any](a *Alertmanager, last *cachedResponse[[]To], path string, of func(From) To) ([]To, error) {
 	last.mu.Lock()
 	defer last.mu.Unlock()
@@ -122,33 +120,30 @@ func fetchCached[From, To any](a *Alertmanager, last *cachedResponse[[]To], path
 		return last.value, last.err
 	}
 
+	list, err := fetchFromAny[From](a, path)
+	switch {
+	case err == nil && last.err != nil:
+		a.log.Info("alertmanager is responding again", "path", path)
+	case err != nil && last.err == nil:
+		a.log.Warn("request to alertmanager failed", "err", err)
+	}
+	last.value, last.err, last.fetchedAt = lists.Map(list, of), err, time.Now()
+	return last.value, err
+}
+
+// fetchFromAny tries the instances in order until one responds, since all instances of an Alertmanager cluster have
+// the same data.
+func fetchFromAny[T any](a *Alertmanager, path string) ([]T, error) {
 	var errs []error
 	for _, base := range a.urls {
-		var list []From
-		if err := a.get(strings.TrimRight(base, "/")+path, &list); err != nil {
-			errs = append(errs, err)
-			continue
+		var list []T
+		err := a.get(strings.TrimRight(base, "/")+path, &list)
+		if err == nil && list != nil {
+			return list, nil
 		}
-		if list == nil {
-			errs = append(errs, fmt.Errorf("get %s: the response is null, not a list", base))
-			continue
-		}
-
-		if last.err != nil {
-			a.log.Info("alertmanager is responding again", "path", path)
-		}
-		last.value, last.err, last.fetchedAt = make([]To, len(list)), nil, time.Now()
-		for i := range list {
-			last.value[i] = of(list[i])
-		}
-		return last.value, nil
+		errs = append(errs, cmp.Or(err, fmt.Errorf("get %s: the response is null, not a list", base)))
 	}
-
-	if last.err == nil {
-		a.log.Warn("request to alertmanager failed", "err", errors.Join(errs...))
-	}
-	last.value, last.err, last.fetchedAt = nil, errors.Join(errs...), time.Now()
-	return nil, last.err
+	return nil, errors.Join(errs...)
 }
 
 // get fetches address and decodes the JSON response. It takes no context, because all waiting callers share

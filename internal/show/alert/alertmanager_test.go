@@ -2,6 +2,7 @@ package alert
 
 import (
 	"io"
+	"log/slog"
 	"net/http"
 	"testing"
 	"time"
@@ -22,7 +23,7 @@ func TestAlertmanagerFailsOverFromHungInstance(t *testing.T) {
 		good := simulated.WebServer(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			_, _ = io.WriteString(w, `[{"labels":{"alertname":"EtcdQuorumLost"},"status":{"state":"active"}}]`)
 		}))
-		a := NewAlertmanager([]string{"http://" + hangs.Addr().String(), good}, nil)
+		a := NewAlertmanager([]string{"http://" + hangs.Addr().String(), good}, nil, slog.New(slog.DiscardHandler))
 		defer a.Close()
 
 		began := time.Now()

@@ -5,11 +5,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"hash/fnv"
 	"maps"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/prometheus/common/model"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -124,14 +125,9 @@ func (t *rawAlert) alert(naming *config.Naming, receiver string, now time.Time) 
 	return a
 }
 
-// fingerprint computes the same fingerprint as Alertmanager: FNV-1a over names and values, each
-// followed by 0xff.
+// fingerprint computes the same fingerprint as Alertmanager.
 func fingerprint(labels map[string]string) string {
-	h := fnv.New64a()
-	for _, name := range slices.Sorted(maps.Keys(labels)) {
-		fmt.Fprintf(h, "%s\xff%s\xff", name, labels[name])
-	}
-	return fmt.Sprintf("%016x", h.Sum64())
+	return model.Fingerprint(model.LabelsToSignature(labels)).String()
 }
 
 // identityLabels lists the labels that identify an alert. They are copied first, so that they survive truncation.

@@ -3,6 +3,7 @@ package api
 import (
 	"fmt"
 	"io"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -37,7 +38,7 @@ func TestAlertsAndSilencesComeFromAlertmanager(t *testing.T) {
 		}
 	}))
 	defer am.Close()
-	source := alert.NewAlertmanager([]string{"http://127.0.0.1:1", am.URL + "/am/"}, nil)
+	source := alert.NewAlertmanager([]string{"http://127.0.0.1:1", am.URL + "/am/"}, nil, slog.New(slog.DiscardHandler))
 	defer source.Close()
 	h := serve(t, &stub{views: []fleet.View{seen("prod"), seen("lab")}}, func(o *Options) { o.Alertmanager = source })
 	for path, want := range map[string][]string{
@@ -65,7 +66,7 @@ func TestAlertsAndSilencesComeFromAlertmanager(t *testing.T) {
 // notification, it is unknown whether there are any.
 func TestAlertsFallBackToWebhook(t *testing.T) {
 	t.Parallel()
-	source := alert.NewAlertmanager([]string{"http://127.0.0.1:1"}, nil)
+	source := alert.NewAlertmanager([]string{"http://127.0.0.1:1"}, nil, slog.New(slog.DiscardHandler))
 	defer source.Close()
 	h := serve(t, &stub{views: []fleet.View{seen("prod")}}, func(o *Options) { o.Alertmanager = source })
 	if got := fmt.Sprint(answerOf(t, h, "/api/v1/alerts")["sources"]); strings.Contains(got, "ok:true") || !strings.Contains(got, "has sent nothing since") {

@@ -2,6 +2,7 @@ package api
 
 import (
 	"encoding/json"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"regexp"
@@ -44,7 +45,7 @@ func TestAlertVisibilityRespectsSiteLabels(t *testing.T) {
 		LabelsOf: func(string) map[string]string { return map[string]string{"cluster": "lab"} },
 	}
 	h, _ := closed(t, func(o *Options) {
-		o.Alertmanager = alert.NewAlertmanager([]string{am.URL}, naming)
+		o.Alertmanager = alert.NewAlertmanager([]string{am.URL}, naming, slog.New(slog.DiscardHandler))
 		o.Alerts = alert.New(alert.Options{Logger: o.Logger, Naming: naming, Authorize: AuthorizeWebhook, Counts: o.Exporter.Notifications()})
 	})
 	body, err := json.Marshal(map[string]any{"alerts": sent})
