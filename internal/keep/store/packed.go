@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -30,6 +31,11 @@ type PackedRow struct {
 	// Each entry is a metric, the number 1 if the Sum has a histogram or else 0, and the Sum. The last entry of a
 	// metric counts.
 	entries []byte
+}
+
+// CompareRows orders rows by time, and then by member.
+func CompareRows(a, b PackedRow) int {
+	return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Member, b.Member))
 }
 
 // Set replaces the Sum of a metric.

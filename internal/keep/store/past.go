@@ -1,7 +1,6 @@
 package store
 
 import (
-	"cmp"
 	"context"
 	"iter"
 	"slices"
@@ -37,11 +36,9 @@ func (p *Point) Rows() iter.Seq[Row] {
 // PointsOf converts rows to points for charts. Each point shows the worst value
 // of its period, so that an outage of a minute is visible in the chart of a year.
 func PointsOf(rows []PackedRow) []Point {
-	sorted := slices.Clone(rows)
-	slices.SortFunc(sorted, func(a, b PackedRow) int { return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Member, b.Member)) })
 
 	var points []Point
-	for _, r := range sorted {
+	for _, r := range slices.SortedFunc(slices.Values(rows), CompareRows) {
 		if len(points) == 0 || !points[len(points)-1].At.Equal(r.At) {
 			points = append(points, Point{At: r.At})
 		}

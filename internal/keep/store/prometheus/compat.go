@@ -117,6 +117,9 @@ func (a *compatClient) send(ctx context.Context, method string, form url.Values)
 	if err != nil {
 		return 0, nil, err
 	}
+	if err := a.reader.authorize(req); err != nil {
+		return 0, nil, err
+	}
 	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	req.Header["Idempotency-Key"] = nil // net/http then repeats a request whose idle connection was closed.
 

@@ -10,7 +10,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"maps"
 	"math"
 	"net/http"
 	"net/url"
@@ -45,6 +44,7 @@ const (
 
 // Reader builds a store.Past from Prometheus queries. It is safe for concurrent use.
 type Reader struct {
+	config             config.Prometheus
 	client             *http.Client
 	url                *url.URL
 	naming             *config.Naming
@@ -72,47 +72,28 @@ func New(c config.Prometheus, naming *config.Naming, log *slog.Logger) (*Reader,
 		return nil, err
 	}
 
-	client := webclient.New(authTransport{c, transport}, queryTimeout, maxResponseSize)
-	return &Reader{client: client, url: address, naming: naming, log: log, partialLog: rate.Sometimes{Interval: time.Hour}}, nil
+	client := webclient.New(transport, queryTimeout, maxResponseSize)
+	return &Reader{config: c, client: client, url: address, naming: naming, log: log, partialLog: rate.Sometimes{Interval: time.Hour}}, nil
 }
 
-// authTransport adds the credentials to requests.
-type authTransport struct {
-	config config.Prometheus
-	next   http.RoundTripper
-}
-
-// RoundTrip implements http.RoundTripper.
-func (l authTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	r = r.Clone(r.Context())
-	secret := func(name string) (string, error) {
-		text, err := textfile.Secret(name)
-		return strings.TrimSpace(text), err
+// authorize adds the credentials to a request.
+func (r *Reader) authorize(req *http.Request) error {
+	if r.config.Tenant != "" {
+		req.Header.Set("X-Scope-OrgID", r.config.Tenant)
 	}
 
-	switch {
-	case l.config.TokenFile != "":
-		token, err := secret(l.config.TokenFile)
-		if err != nil {
-			return nil, err
-		}
-		r.Header.Set("Authorization", "Bearer "+token)
-	case l.config.Username != "":
-		password := ""
-		if l.config.PasswordFile != "" {
-			var err error
-			password, err = secret(l.config.PasswordFile)
-			if err != nil {
-				return nil, err
-			}
-		}
-		r.SetBasicAuth(l.config.Username, password)
+	var secret string
+	var err error
+	if file := cmp.Or(r.config.TokenFile, r.config.PasswordFile); file != "" {
+		secret, err = textfile.Secret(file)
 	}
-
-	if l.config.Tenant != "" {
-		r.Header.Set("X-Scope-OrgID", l.config.Tenant)
+	switch secret = strings.TrimSpace(secret); {
+	case r.config.TokenFile != "":
+		req.Header.Set("Authorization", "Bearer "+secret)
+	case r.config.Username != "":
+		req.SetBasicAuth(r.config.Username, secret)
 	}
-	return l.next.RoundTrip(r)
+	return err
 }
 
 // buildQuery returns the PromQL expression that aggregates a metric over each step. If several exporters report
@@ -247,7 +228,11 @@ func (r *Reader) read(ctx context.Context, s store.Span, step time.Duration) (st
 	if err := errors.Join(errs...); err != nil {
 		return store.Past{}, err
 	}
-	past.Rows, past.Partial = sortedRows(rows), server.partialReason != ""
+	past.Rows, past.Partial = make([]store.PackedRow, 0, len(rows)), server.partialReason != ""
+	for _, row := range rows {
+		past.Rows = append(past.Rows, *row)
+	}
+	slices.SortFunc(past.Rows, store.CompareRows)
 	if len(past.Rows) > 0 {
 		past.Until = past.Rows[len(past.Rows)-1].At.Add(step)
 	}
@@ -279,15 +264,6 @@ func fillRows(rows map[rowKey]*store.PackedRow, id cluster.ID, metric store.Metr
 		}
 		rows[key].Set(metric, store.SumOfAggregate(value))
 	}
-}
-
-// sortedRows returns the rows, oldest first.
-func sortedRows(rows map[rowKey]*store.PackedRow) []store.PackedRow {
-	list := make([]store.PackedRow, 0, len(rows))
-	for _, key := range slices.SortedFunc(maps.Keys(rows), func(a, b rowKey) int { return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.member, b.member)) }) {
-		list = append(list, *rows[key])
-	}
-	return list
 }
 
 // queryMemberIDs returns the IDs of all members that the cluster had during the span, keyed by label. It also sets
