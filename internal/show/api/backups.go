@@ -51,9 +51,8 @@ func (a *api) backups(q *apiRequest) (any, error) {
 	present := map[string]bool{}
 	collect := func(b store.Backup, exists bool) {
 		line := backupJSON{Time: b.Time, File: b.File, Exists: exists, By: b.By, Size: b.Size, SHA256: b.SHA256, Revision: b.Revision, Keys: b.Keys}
-		if !b.Proven.IsZero() {
-			line.Proven = &b.Proven
-		}
+		line.Proven = utcOrNil(b.Proven)
+
 		if isShared && b.SHA256 == "" { // Without a record, nothing shows which cluster the file belongs to.
 			line.File = withheld
 		}

@@ -3,13 +3,10 @@ package api
 import (
 	"context"
 	"net/http"
-	"slices"
 	"strings"
 
 	"github.com/prometheus/common/version"
 
-	"github.com/etcd-monitor/etcd-monitor/benchmark/jobs"
-	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 	"github.com/etcd-monitor/etcd-monitor/internal/show/api/page"
@@ -23,7 +20,7 @@ func (a *api) pageRoutes() (table []route) {
 
 	o := page.Options{
 		Fleet: a.Fleet, Events: a.Events, Alerts: a.Alerts, Alertmanager: a.Alertmanager,
-		Benchmarks: a.benchmarksOf, Operations: a.operationsOf, Remedies: a.Remedies.Report, Findings: a.findings,
+		Benchmarks: a.Benchmarks.Runs, Operations: a.Operations.List, Remedies: a.Remedies.Report, Findings: a.findings,
 		MayChange: func(r *http.Request, cluster string) bool { return a.requireOperatorOn(rightsOf(r), cluster) == nil },
 		Metrics:   func(r *http.Request) bool { return !a.NoExport && rightsOf(r).canReadAll },
 		Logger:    a.Logger, Version: version.Version, Dashboards: a.Dashboards, Archive: a.pageTurns.limit(a.Archive), Login: a.Login != nil,
@@ -49,14 +46,4 @@ func (a *api) pageRoutes() (table []route) {
 		add("POST "+httpserver.LogoutPath, permNone, a.Login.End)
 	}
 	return table
-}
-
-// benchmarksOf returns the runs of a cluster for its page, newest first.
-func (a *api) benchmarksOf(cluster string) []jobs.Run {
-	return slices.DeleteFunc(a.Benchmarks.Runs(), func(r jobs.Run) bool { return r.Cluster != cluster })
-}
-
-// operationsOf returns the operations of a cluster for its page, newest first.
-func (a *api) operationsOf(cluster string) []ops.Job {
-	return slices.DeleteFunc(a.Operations.List(), func(j ops.Job) bool { return j.Cluster != cluster })
 }

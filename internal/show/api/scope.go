@@ -262,10 +262,7 @@ func (b scopedBenchmarks) has(id string) bool {
 }
 
 func (b scopedBenchmarks) Cancel(id string) bool {
-	if !b.has(id) {
-		return false
-	}
-	return b.all.Cancel(id)
+	return b.has(id) && b.all.Cancel(id)
 }
 
 func (b scopedBenchmarks) Ended(id string) <-chan struct{} {
@@ -293,8 +290,6 @@ func (o scopedOperations) List() []ops.Job {
 }
 
 func (o scopedOperations) Cancel(id string) bool {
-	if !slices.ContainsFunc(o.List(), func(j ops.Job) bool { return j.ID == id }) {
-		return false
-	}
-	return o.all.Cancel(id)
+	isVisible := slices.ContainsFunc(o.List(), func(j ops.Job) bool { return j.ID == id })
+	return isVisible && o.all.Cancel(id)
 }

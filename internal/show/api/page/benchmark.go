@@ -6,7 +6,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/benchmark"
 	"github.com/etcd-monitor/etcd-monitor/benchmark/jobs"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
-	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
 type benchmarkRow struct {
@@ -20,12 +19,6 @@ type benchmarkRow struct {
 const maxShownBenchmarks = 10
 
 func benchmarkRows(runs []jobs.Run, now time.Time) (rows []benchmarkRow) {
-	seconds := func(v *float64) string {
-		if v == nil {
-			return unknown
-		}
-		return formatSeconds(cluster.Known(*v))
-	}
 
 	for _, run := range runs[:min(len(runs), maxShownBenchmarks)] {
 		row := benchmarkRow{Run: run, Clock: formatTime(run.Started, now), Running: run.State == "running", Rate: unknown, P50: unknown, P99: unknown, Errors: unknown}
@@ -36,8 +29,8 @@ func benchmarkRows(runs []jobs.Run, now time.Time) (rows []benchmarkRow) {
 			row.State = "running, " + display.Duration(time.Duration(*p.Left*float64(time.Second))) + " left"
 		}
 		if r := run.Report; r != nil {
-			row.P50, row.P99, row.Bottleneck = seconds(r.Latency.P50), seconds(r.Latency.P99), r.Bottleneck.What
-			row.Errors = percent(r.Operations.ErrorRate())
+			row.P50, row.P99 = formatOptional(r.Latency.P50, display.Seconds), formatOptional(r.Latency.P99, display.Seconds)
+			row.Errors, row.Bottleneck = percent(r.Operations.ErrorRate()), r.Bottleneck.What
 			if r.Outcome.Successful() && r.Reason != "" {
 				row.State += ": " + r.Reason
 			}

@@ -122,7 +122,7 @@ func clusterPageOf(view *fleet.View, points []store.Point, events []store.Event,
 	for _, c := range diagnose.ClientsOf(view) {
 		p.Clients = append(p.Clients, clientRow{
 			Member: c.Member, Path: url.PathEscape(c.Member), Versions: diagnose.FormatRates(c.Versions), Methods: diagnose.FormatRates(c.Methods),
-			Watchers: formatOptionalCount(c.Watchers), Slow: formatOptionalCount(c.SlowWatchers), Pending: formatOptionalCount(c.PendingEvents),
+			Watchers: formatOptional(c.Watchers, formatCount), Slow: formatOptional(c.SlowWatchers, formatCount), Pending: formatOptional(c.PendingEvents, formatCount),
 		})
 	}
 
@@ -134,13 +134,6 @@ func clusterPageOf(view *fleet.View, points []store.Point, events []store.Event,
 		})
 	}
 	return p
-}
-
-func formatOptionalCount(v *float64) string {
-	if v == nil {
-		return unknown
-	}
-	return formatCount(*v)
 }
 
 // factsOf returns the key figures of a cluster. It omits certificates and backups if there are none to report.
@@ -368,9 +361,7 @@ func memberRowOf(m *cluster.Member, view *fleet.View, current cluster.Digest) me
 		return r
 	}
 	r.Version, r.Answer = cluster.SafeLabel(m.Status.Version), display.Seconds(m.Status.Took.Seconds())
-	if bytes, known := current.Value(cluster.DigestResidentMemory).Get(); known {
-		r.Memory = display.Bytes(bytes)
-	}
+	r.Memory = cluster.Map(current.Value(cluster.DigestResidentMemory), display.Bytes).Or(unknown)
 
 	allocated, known := m.Status.DBSize.Get()
 	if !known {

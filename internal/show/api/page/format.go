@@ -16,13 +16,7 @@ import (
 const unknown = "–"
 
 // formatSeconds formats a latency that may be unknown.
-func formatSeconds(s cluster.Opt[float64]) string {
-	seconds, known := s.Get()
-	if !known {
-		return unknown
-	}
-	return display.Seconds(seconds)
-}
+func formatSeconds(s cluster.Opt[float64]) string { return cluster.Map(s, display.Seconds).Or(unknown) }
 
 // formatTime formats a time of day in UTC, with the date unless it is today.
 func formatTime(t, now time.Time) string {
@@ -61,9 +55,13 @@ func formatCount(n float64) string {
 }
 
 func formatNumber[T int | int64 | uint64](o cluster.Opt[T]) string {
-	n, known := o.Get()
-	if !known {
+	return cluster.Map(o, func(n T) string { return formatCount(float64(n)) }).Or(unknown)
+}
+
+// formatOptional formats a number that is nil if it is unknown.
+func formatOptional(v *float64, format func(float64) string) string {
+	if v == nil {
 		return unknown
 	}
-	return formatCount(float64(n))
+	return format(*v)
 }

@@ -12,10 +12,10 @@
 package page
 
 import (
+	"cmp"
 	"context"
 	"embed"
 	"encoding/json"
-	"errors"
 	"html/template"
 	"log/slog"
 	"net/http"
@@ -25,6 +25,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 
 	"github.com/etcd-monitor/etcd-monitor/benchmark/jobs"
 	"github.com/etcd-monitor/etcd-monitor/dashboards"
@@ -82,8 +84,8 @@ type Options struct {
 	Alertmanager Alertmanager // client for Alertmanager's API; nil if none is configured
 
 	Archive    store.Archive                      // history that is no longer in memory; nil for none
-	Benchmarks func(cluster string) []jobs.Run    // recent benchmark runs, newest first
-	Operations func(cluster string) []ops.Job     // recent operations, newest first
+	Benchmarks func() []jobs.Run                  // recent benchmark runs, newest first
+	Operations func() []ops.Job                   // recent operations, newest first
 	Remedies   func(cluster string) remedy.Report // state of the remediation policies
 	Findings   func(*fleet.View) []check.Finding  // the cluster's findings, with their steps
 	// AwaitTurn waits until charts may be built, from memory or also from the archive. The caller must end the turn.
@@ -152,9 +154,8 @@ type frame struct {
 
 // sendPage sends a whole page.
 func (p *pages) sendPage(w http.ResponseWriter, r *http.Request, f frame) error {
-	if f.Seen.IsZero() {
-		f.Seen = time.Now()
-	}
+
+	f.Seen = cmp.Or(f.Seen, time.Now())
 	f.Site, f.Metrics = &p.Options, p.Metrics(r)
 	if caller := httpserver.CallerOf(r.Context()); caller.Known {
 		f.User = caller.Name
@@ -258,10 +259,7 @@ func (p *pages) showCluster(w http.ResponseWriter, r *http.Request, root, stream
 func (p *pages) clusterModel(r *http.Request, view *fleet.View, span window, stored *storedEvents) clusterPage {
 	now, name := time.Now(), view.Verdict.Cluster
 	events, _ := p.Events.List(store.EventFilter{Clusters: []string{name}})
-	points, err := p.Fleet.History(name, now.Add(-sparklineSpan))
-	if err != nil {
-		p.Logger.Warn("cannot read the history", "cluster", name, "err", err)
-	}
+	points, _ := p.Fleet.History(name, now.Add(-sparklineSpan)) // none if the cluster has just been removed
 	model := clusterPageOf(view, points, events, now)
 	model.Findings = findingsPartOf(p.Findings(view), events, now)
 	model.Window = span
@@ -270,9 +268,9 @@ func (p *pages) clusterModel(r *http.Request, view *fleet.View, span window, sto
 	model.Availability = availabilityPartOf(p.availability(name, span.movedTo(now), stored), stored.periodsPartial, now)
 	model.Alerts = p.alerts.forCluster(name, now)
 	model.MayChange = p.MayChange(r, name)
-	model.Benchmarks = benchmarkRows(p.Benchmarks(name), now)
+	model.Benchmarks = benchmarkRows(lists.Filter(p.Benchmarks(), func(r jobs.Run) bool { return r.Cluster == name }), now)
 	model.Remedies = remediesOf(p.Remedies(name), now)
-	model.Operations = operationRows(p.Operations(name), now)
+	model.Operations = operationRows(lists.Filter(p.Operations(), func(j ops.Job) bool { return j.Cluster == name }), now)
 	return model
 }
 
@@ -285,11 +283,8 @@ func (p *pages) history(w http.ResponseWriter, r *http.Request) error {
 
 	name := r.PathValue("cluster")
 	points, err := p.Fleet.History(name, span.From)
-	if errors.Is(err, fleet.ErrUnknownCluster) {
+	if err != nil { // The history is in memory, so only the name can be wrong.
 		return errNoCluster
-	}
-	if err != nil {
-		return err
 	}
 
 	columns, err := p.encodeCharts(r.Context(), name, span, store.CoversSince(points, span.From))
@@ -370,10 +365,8 @@ func (p *pages) memberPage(w http.ResponseWriter, r *http.Request) error {
 
 // memberOf finds a member by its label, or else by its ID, which is its label until it has started.
 func memberOf(view *fleet.View, label string) *cluster.Member {
-	for i := range view.Verdict.Members {
-		if view.Verdict.Members[i].Label == label {
-			return &view.Verdict.Members[i]
-		}
+	if m := lists.FirstInPlace(view.Verdict.Members, func(m *cluster.Member) bool { return m.Label == label }); m != nil {
+		return m
 	}
 	if id, err := strconv.ParseUint(label, 16, 64); err == nil {
 		return view.Verdict.Member(cluster.ID(id))

@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
+
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/httpserver"
@@ -45,14 +47,11 @@ func (p *pages) fleetStream(w http.ResponseWriter, r *http.Request) error {
 }
 
 // matchingClusters returns the names of the clusters that match a search.
-func (p *pages) matchingClusters(query string) (names []string) {
+func (p *pages) matchingClusters(query string) []string {
 	if query == "" {
 		return p.Fleet.Names()
 	}
-	for _, v := range filterViews(p.Fleet.Latest(), query) {
-		names = append(names, v.Verdict.Cluster)
-	}
-	return names
+	return lists.Map(filterViews(p.Fleet.Latest(), query), func(v fleet.View) string { return v.Verdict.Cluster })
 }
 
 func (p *pages) clusterStream(w http.ResponseWriter, r *http.Request) error {
