@@ -86,7 +86,7 @@ func sweepNeighbourRows() []sweepRow {
 		faults: webFaults(func(f fake.WebFault) bool { return f.Body }, loggedAs("cannot push benchmark results", "")),
 	}, {
 		// TestWritesResumeAfterDatabaseOutage and its neighbours in internal/keep/store/sql break real databases.
-		kind: "(database)", sites: []string{"internal/keep/store/sql/postgres.go stdlib.OpenDB", "internal/keep/store/sql/sqlite.go sql.Open", "internal/keep/store/sql/inspect.go sql.Open"},
+		kind: "(database)", sites: []string{"internal/keep/store/sql/postgres.go stdlib.OpenDB", "internal/keep/store/sql/sqlite.go sql.Open"},
 		setUp: sweepDatabase, act: getting(history), told: sweepTexts{"answer": "^200", "metrics": "etcd_monitor_storage_up 1"},
 		faults: wireFaults(func(string) sweepTexts {
 			return sweepTexts{"answer": "^50[234]", "metrics": "etcd_monitor_storage_up 0", "log": `level=WARN msg="history cannot be written.*err=`}

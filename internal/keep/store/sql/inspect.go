@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"net/url"
 	"os"
-	"path/filepath"
 	"slices"
 )
 
@@ -28,10 +27,6 @@ func IsForeign(ctx context.Context, path string) bool {
 
 // inspect calls check if the database can be opened without changing any file.
 func inspect(ctx context.Context, path string, check func(context.Context, *sql.DB) error) error {
-	path, err := filepath.Abs(path)
-	if err != nil {
-		return err
-	}
 	if info, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) || err == nil && info.Size() == 0 {
 		return nil
 	}
@@ -66,16 +61,12 @@ func openReadOnly(path string) (*sql.DB, error) {
 	if !hasLogIndex(path) && !exists(path+"-wal") {
 		query.Set("immutable", "1")
 	}
-	return sql.Open("sqlite", fileURL(path, query))
+	return openSQLite(path, query)
 }
 
 // reopenReadOnly reopens the SQLite file read-only, for a file that is not writable.
 func (h *History) reopenReadOnly(ctx context.Context) error {
-	path, err := filepath.Abs(h.config.Path)
-	if err != nil {
-		return err
-	}
-	db, err := openReadOnly(path)
+	db, err := openReadOnly(h.config.Path)
 	if err != nil {
 		return err
 	}

@@ -47,10 +47,7 @@ func createFile(path string) error {
 
 // openFile returns a connection pool for an SQLite file. createFile must be called before the pool is used.
 func openFile(path string) (*sql.DB, error) {
-	path, err := filepath.Abs(path)
-	if err != nil {
-		return nil, err
-	}
+
 	pragmas := url.Values{"_txlock": {"immediate"}, "_pragma": {
 		"busy_timeout(5000)", // first, because the others may have to wait
 		"journal_mode(WAL)",  // readers do not block the writer
@@ -58,7 +55,7 @@ func openFile(path string) (*sql.DB, error) {
 		"temp_store(MEMORY)", // a container may have no other place to write to
 		"cache_size(-4000)", "journal_size_limit(16777216)",
 	}}
-	db, err := sql.Open("sqlite", fileURL(path, pragmas))
+	db, err := openSQLite(path, pragmas)
 	if err != nil {
 		return nil, err
 	}
@@ -67,8 +64,13 @@ func openFile(path string) (*sql.DB, error) {
 	return db, nil
 }
 
-func fileURL(path string, query url.Values) string {
-	return (&url.URL{Scheme: "file", OmitHost: true, Path: filepath.ToSlash(path), RawQuery: query.Encode()}).String()
+func openSQLite(path string, query url.Values) (*sql.DB, error) {
+	path, err := filepath.Abs(path)
+	if err != nil {
+		return nil, err
+	}
+	address := url.URL{Scheme: "file", OmitHost: true, Path: filepath.ToSlash(path), RawQuery: query.Encode()}
+	return sql.Open("sqlite", address.String())
 }
 
 // isMissingTable reports whether err means that a table does not exist.
