@@ -6,6 +6,8 @@ import (
 	"math"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
+
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
@@ -24,14 +26,14 @@ type memberData struct {
 	rtt    cluster.Opt[float64] // milliseconds
 }
 
-// metricSpec defines how a metric is computed for each member and aggregated for the cluster.
-type metricSpec struct {
+// memberMetric is a member's value of a metric, and says how it is aggregated for the cluster.
+type memberMetric struct {
 	name       string
 	combine    func(a, b float64) float64 // combines the values of two members
 	whyUnknown string                     // the reason that is given if the value is unknown
 	probed     bool                       // learners reject the probes, and slow ones still count when a member is down
 	everyVoter bool                       // the cluster's value is unknown while a voter is down
-	value      func(s *memberData) cluster.Opt[float64]
+	value      cluster.Opt[float64]
 }
 
 func add(a, b float64) float64 { return a + b }
@@ -48,99 +50,74 @@ const (
 	reasonShortHistory    = "less than a minute of history"
 )
 
-// currentMetrics lists the metrics that /api/v1/metrics/current returns. For sizes and latencies, the
+// metrics lists the metrics that /api/v1/metrics/current returns. For sizes and latencies, the
 // cluster's value is that of its worst member.
-var currentMetrics = []metricSpec{
-	{name: "request_rate", combine: add, whyUnknown: reasonNeedsTwoScrapes, value: func(s *memberData) cluster.Opt[float64] {
-		return s.usage.Requests
-	}},
-	{name: "error_rate", combine: math.Max, whyUnknown: reasonNeedsTwoScrapes, value: func(s *memberData) cluster.Opt[float64] {
-		requests, requestsKnown := s.usage.Requests.Get()
-		failures, failuresKnown := s.usage.Failures.Get()
-		if !requestsKnown || !failuresKnown || requests == 0 {
-			return cluster.Opt[float64]{V: 0, OK: requestsKnown && failuresKnown}
-		}
-		return cluster.Known(failures / requests)
-	}},
-	{name: "read_latency_p50", combine: math.Max, whyUnknown: reasonTooFewSamples, probed: true, value: probeLatency(observe.OpReadLinearizable, 0.5)},
-	{name: "read_latency_p95", combine: math.Max, whyUnknown: reasonTooFewSamples, probed: true, value: probeLatency(observe.OpReadLinearizable, 0.95)},
-	{name: "read_latency_p99", combine: math.Max, whyUnknown: reasonTooFewSamples, probed: true, value: probeLatency(observe.OpReadLinearizable, 0.99)},
-	{name: "write_latency_p50", combine: math.Max, whyUnknown: reasonNoWriteSamples, probed: true, value: probeLatency(observe.OpWrite, 0.5)},
-	{name: "write_latency_p95", combine: math.Max, whyUnknown: reasonNoWriteSamples, probed: true, value: probeLatency(observe.OpWrite, 0.95)},
-	{name: "write_latency_p99", combine: math.Max, whyUnknown: reasonNoWriteSamples, probed: true, value: probeLatency(observe.OpWrite, 0.99)},
-	{name: "db_size", combine: math.Max, whyUnknown: reasonNotReported, value: func(s *memberData) cluster.Opt[float64] {
-		return asFloat(s.status.DBSize)
-	}},
-	{name: "db_size_in_use", combine: math.Max, whyUnknown: reasonNotReported, value: func(s *memberData) cluster.Opt[float64] {
-		return asFloat(s.status.DBInUse)
-	}},
-	{name: "db_quota", combine: math.Min, whyUnknown: reasonQuotaUnknown, value: func(s *memberData) cluster.Opt[float64] {
-		return s.quota
-	}},
-	{name: "db_growth_rate_bytes_per_hour", combine: math.Max, whyUnknown: reasonShortHistory, value: func(s *memberData) cluster.Opt[float64] {
-		g, ok := s.view.Growth[s.ID]
-		return cluster.Opt[float64]{V: g.Size * time.Hour.Seconds(), OK: ok}
-	}},
-	{name: "disk_usage", combine: math.Max, whyUnknown: reasonNotReported, value: func(s *memberData) cluster.Opt[float64] {
-		return asFloat(s.status.DBSize)
-	}},
-	{name: "disk_available_percent", combine: math.Min, whyUnknown: reasonQuotaUnknown, value: func(s *memberData) cluster.Opt[float64] {
-		quota, known := s.quota.Get()
-		if !known || quota <= 0 {
-			return cluster.Opt[float64]{}
-		}
-		return cluster.Map(s.status.DBSize, func(size int64) float64 { return 100 * max(1-float64(size)/quota, 0) })
-	}},
-	{name: "proposal_committed", combine: math.Max, whyUnknown: reasonNoMetrics, value: digestValue(cluster.DigestProposalsCommitted)},
-	{name: "proposal_applied", combine: math.Max, whyUnknown: reasonNoMetrics, value: digestValue(cluster.DigestProposalsApplied)},
-	{name: "proposal_pending", combine: math.Max, whyUnknown: reasonNoMetrics, value: digestValue(cluster.DigestProposalsPending)},
-	{name: "proposal_failed", combine: add, whyUnknown: reasonNoMetrics, value: digestValue(cluster.DigestProposalsFailed)},
-	{name: "memory_usage", combine: math.Max, whyUnknown: reasonNoMetrics, value: digestValue(cluster.DigestResidentMemory)},
-	{name: "cpu_usage", combine: math.Max, whyUnknown: reasonNeedsTwoScrapes, value: func(s *memberData) cluster.Opt[float64] {
-		return s.usage.CPU
-	}},
-	{name: "open_fds", combine: math.Max, whyUnknown: reasonNoMetrics, value: digestValue(cluster.DigestOpenFDs)},
-	{name: "network_in", combine: add, whyUnknown: reasonNeedsTwoScrapes, value: func(s *memberData) cluster.Opt[float64] {
-		return s.usage.Received
-	}},
-	{name: "network_out", combine: add, whyUnknown: reasonNeedsTwoScrapes, value: func(s *memberData) cluster.Opt[float64] {
-		return s.usage.Sent
-	}},
-	{name: "active_connections", combine: add, whyUnknown: reasonNoMetrics, value: digestValue(cluster.DigestActiveStreams)},
-	{name: "keys", combine: math.Max, whyUnknown: reasonNoMetrics, value: digestValue(cluster.DigestKeys)},
-	{name: "watcher_count", combine: add, whyUnknown: reasonNoMetrics, value: digestValue(cluster.DigestWatchers)},
-	{name: "slow_watcher_count", combine: add, whyUnknown: reasonNoMetrics, value: digestValue(cluster.DigestSlowWatchers)},
-	{name: "pending_events", combine: add, whyUnknown: reasonNoMetrics, value: digestValue(cluster.DigestPendingEvents)},
-	{name: "fsync_duration_p95", combine: math.Max, whyUnknown: reasonNoDiskSamples, everyVoter: true, value: func(s *memberData) cluster.Opt[float64] {
-		return inMilliseconds(s.disk.WALFsyncP95)
-	}},
-	{name: "fsync_duration_p99", combine: math.Max, whyUnknown: reasonNoDiskSamples, everyVoter: true, value: func(s *memberData) cluster.Opt[float64] {
-		return inMilliseconds(s.disk.WALFsync)
-	}},
-	{name: "commit_duration_p95", combine: math.Max, whyUnknown: reasonNoDiskSamples, everyVoter: true, value: func(s *memberData) cluster.Opt[float64] {
-		return inMilliseconds(s.disk.BackendCommitP95)
-	}},
-	{name: "commit_duration_p99", combine: math.Max, whyUnknown: reasonNoDiskSamples, everyVoter: true, value: func(s *memberData) cluster.Opt[float64] {
-		return inMilliseconds(s.disk.BackendCommit)
-	}},
+func (s *memberData) metrics() []memberMetric {
+	return []memberMetric{
+		{name: "request_rate", combine: add, whyUnknown: reasonNeedsTwoScrapes, value: s.usage.Requests},
+		{name: "error_rate", combine: math.Max, whyUnknown: reasonNeedsTwoScrapes, value: s.errorRate()},
+		{name: "read_latency_p50", combine: math.Max, whyUnknown: reasonTooFewSamples, probed: true, value: s.probeLatency(observe.OpReadLinearizable, 0.5)},
+		{name: "read_latency_p95", combine: math.Max, whyUnknown: reasonTooFewSamples, probed: true, value: s.probeLatency(observe.OpReadLinearizable, 0.95)},
+		{name: "read_latency_p99", combine: math.Max, whyUnknown: reasonTooFewSamples, probed: true, value: s.probeLatency(observe.OpReadLinearizable, 0.99)},
+		{name: "write_latency_p50", combine: math.Max, whyUnknown: reasonNoWriteSamples, probed: true, value: s.probeLatency(observe.OpWrite, 0.5)},
+		{name: "write_latency_p95", combine: math.Max, whyUnknown: reasonNoWriteSamples, probed: true, value: s.probeLatency(observe.OpWrite, 0.95)},
+		{name: "write_latency_p99", combine: math.Max, whyUnknown: reasonNoWriteSamples, probed: true, value: s.probeLatency(observe.OpWrite, 0.99)},
+		{name: "db_size", combine: math.Max, whyUnknown: reasonNotReported, value: asFloat(s.status.DBSize)},
+		{name: "db_size_in_use", combine: math.Max, whyUnknown: reasonNotReported, value: asFloat(s.status.DBInUse)},
+		{name: "db_quota", combine: math.Min, whyUnknown: reasonQuotaUnknown, value: s.quota},
+		{name: "db_growth_rate_bytes_per_hour", combine: math.Max, whyUnknown: reasonShortHistory, value: s.growthPerHour()},
+		{name: "disk_usage", combine: math.Max, whyUnknown: reasonNotReported, value: asFloat(s.status.DBSize)},
+		{name: "disk_available_percent", combine: math.Min, whyUnknown: reasonQuotaUnknown, value: s.availablePercent()},
+		{name: "proposal_committed", combine: math.Max, whyUnknown: reasonNoMetrics, value: s.digest.Value(cluster.DigestProposalsCommitted)},
+		{name: "proposal_applied", combine: math.Max, whyUnknown: reasonNoMetrics, value: s.digest.Value(cluster.DigestProposalsApplied)},
+		{name: "proposal_pending", combine: math.Max, whyUnknown: reasonNoMetrics, value: s.digest.Value(cluster.DigestProposalsPending)},
+		{name: "proposal_failed", combine: add, whyUnknown: reasonNoMetrics, value: s.digest.Value(cluster.DigestProposalsFailed)},
+		{name: "memory_usage", combine: math.Max, whyUnknown: reasonNoMetrics, value: s.digest.Value(cluster.DigestResidentMemory)},
+		{name: "cpu_usage", combine: math.Max, whyUnknown: reasonNeedsTwoScrapes, value: s.usage.CPU},
+		{name: "open_fds", combine: math.Max, whyUnknown: reasonNoMetrics, value: s.digest.Value(cluster.DigestOpenFDs)},
+		{name: "network_in", combine: add, whyUnknown: reasonNeedsTwoScrapes, value: s.usage.Received},
+		{name: "network_out", combine: add, whyUnknown: reasonNeedsTwoScrapes, value: s.usage.Sent},
+		{name: "active_connections", combine: add, whyUnknown: reasonNoMetrics, value: s.digest.Value(cluster.DigestActiveStreams)},
+		{name: "keys", combine: math.Max, whyUnknown: reasonNoMetrics, value: s.digest.Value(cluster.DigestKeys)},
+		{name: "watcher_count", combine: add, whyUnknown: reasonNoMetrics, value: s.digest.Value(cluster.DigestWatchers)},
+		{name: "slow_watcher_count", combine: add, whyUnknown: reasonNoMetrics, value: s.digest.Value(cluster.DigestSlowWatchers)},
+		{name: "pending_events", combine: add, whyUnknown: reasonNoMetrics, value: s.digest.Value(cluster.DigestPendingEvents)},
+		{name: "fsync_duration_p95", combine: math.Max, whyUnknown: reasonNoDiskSamples, everyVoter: true, value: inMilliseconds(s.disk.WALFsyncP95)},
+		{name: "fsync_duration_p99", combine: math.Max, whyUnknown: reasonNoDiskSamples, everyVoter: true, value: inMilliseconds(s.disk.WALFsync)},
+		{name: "commit_duration_p95", combine: math.Max, whyUnknown: reasonNoDiskSamples, everyVoter: true, value: inMilliseconds(s.disk.BackendCommitP95)},
+		{name: "commit_duration_p99", combine: math.Max, whyUnknown: reasonNoDiskSamples, everyVoter: true, value: inMilliseconds(s.disk.BackendCommit)},
+	}
 }
 
-// digestValue returns a function that reads the named value from the member's own metrics.
-func digestValue(name string) func(*memberData) cluster.Opt[float64] {
-	return func(s *memberData) cluster.Opt[float64] { return s.digest.Value(name) }
+// errorRate returns the share of requests that fail, which is 0 if there are no requests.
+func (s *memberData) errorRate() cluster.Opt[float64] {
+	requests, requestsKnown := s.usage.Requests.Get()
+	failures, failuresKnown := s.usage.Failures.Get()
+	if !requestsKnown || !failuresKnown || requests == 0 {
+		return cluster.Opt[float64]{V: 0, OK: requestsKnown && failuresKnown}
+	}
+	return cluster.Known(failures / requests)
 }
 
-// probeLatency returns a function that reads a quantile of the member's probe latency, in milliseconds.
-func probeLatency(op string, quantile float64) func(*memberData) cluster.Opt[float64] {
-	return func(s *memberData) cluster.Opt[float64] {
-		for _, l := range s.view.Latency {
-			if l.Member == s.Label && l.Op == op {
-				v, ok := l.Quantiles[quantile]
-				return inMilliseconds(cluster.Opt[float64]{V: v, OK: ok})
-			}
-		}
+func (s *memberData) growthPerHour() cluster.Opt[float64] {
+	g, ok := s.view.Growth[s.ID]
+	return cluster.Opt[float64]{V: g.Size * time.Hour.Seconds(), OK: ok}
+}
+
+// availablePercent returns how much of the quota is left.
+func (s *memberData) availablePercent() cluster.Opt[float64] {
+	quota, known := s.quota.Get()
+	if !known || quota <= 0 {
 		return cluster.Opt[float64]{}
 	}
+	return cluster.Map(s.status.DBSize, func(size int64) float64 { return 100 * max(1-float64(size)/quota, 0) })
+}
+
+// probeLatency returns a quantile of the member's probe latency, in milliseconds.
+func (s *memberData) probeLatency(op string, quantile float64) cluster.Opt[float64] {
+	l := lists.First(s.view.Latency, func(l fleet.Latency) bool { return l.Member == s.Label && l.Op == op })
+	v, ok := l.Quantiles[quantile]
+	return inMilliseconds(cluster.Opt[float64]{V: v, OK: ok})
 }
 
 func inMilliseconds(o cluster.Opt[float64]) cluster.Opt[float64] {
@@ -152,22 +129,22 @@ func asFloat(o cluster.Opt[int64]) cluster.Opt[float64] {
 }
 
 // valueFor returns a member's value, and the reason to give if it is unknown.
-func (f metricSpec) valueFor(s *memberData) (value cluster.Opt[float64], why string) {
+func (f memberMetric) valueFor(s *memberData) (value cluster.Opt[float64], why string) {
 	switch {
 	case cluster.IsFalse(s.Up) && f.probed: // Without them, the slowest member's death would improve the cluster.
-		return f.value(s), reasonDown
+		return f.value, reasonDown
 	case cluster.IsFalse(s.Up): // Any remaining values are stale.
 		return value, reasonDown
 	case s.Learner && f.probed:
 		return value, "a learner does not serve these requests"
 	}
-	return f.value(s), f.whyUnknown
+	return f.value, f.whyUnknown
 }
 
 // requiresMember reports whether the cluster-wide value is unknown if member m's value is missing. Members that are
 // down are usually ignored. A learner, or a member whose state is unknown, is required only for sums, which would be
 // too low without it.
-func (f metricSpec) requiresMember(m *cluster.Member) bool {
+func (f memberMetric) requiresMember(m *cluster.Member) bool {
 	isSum := f.combine(1, 1) > 1
 	if m.Learner && !isSum {
 		return false
@@ -192,7 +169,7 @@ func (a *api) serveCurrentMetrics(_ *apiRequest, view *fleet.View) (any, error) 
 			known("id", s.ID.String()), known("name", s.Label),
 			known("client_versions", orEmpty(clients[s.Label].Versions)), known("client_methods", orEmpty(clients[s.Label].Methods)),
 		}
-		for _, f := range currentMetrics {
+		for _, f := range s.metrics() {
 			value, why := f.valueFor(s)
 			line = append(line, nullableFinite(f.name, value, why))
 
@@ -210,7 +187,7 @@ func (a *api) serveCurrentMetrics(_ *apiRequest, view *fleet.View) (any, error) 
 	}
 
 	answer := object{known("cluster", v.Cluster), known("timestamp", toUTCMillis(v.Start))}
-	for _, f := range currentMetrics {
+	for _, f := range memberDataOf(view, &cluster.Member{}).metrics() { // The list is the same for any member.
 		total := totals[f.name]
 		total.OK = total.OK && missing[f.name] == ""
 		answer = append(answer, nullableFinite(f.name, total, cmp.Or(missing[f.name], f.whyUnknown)))

@@ -13,6 +13,9 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
+
 	"github.com/getkin/kin-openapi/openapi3"
 )
 
@@ -194,7 +197,7 @@ func TestDocumentedRoutesMatchServedRoutes(t *testing.T) {
 		}
 	}
 	for _, schema := range []string{"Figures", "MemberFigures"} {
-		for _, f := range currentMetrics {
+		for _, f := range memberDataOf(&fleet.View{}, &cluster.Member{}).metrics() {
 			if doc.Components.Schemas[schema].Value.Properties[f.name] == nil {
 				t.Errorf("%s lacks %s", schema, f.name)
 			}

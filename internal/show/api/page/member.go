@@ -243,28 +243,24 @@ func certificateGroup(view *fleet.View, m *cluster.Member, now time.Time) factGr
 
 // methodStatsOf adds up the requests by method.
 func methodStatsOf(d cluster.Digest, recent []cluster.Rate) []methodStats {
-	type sum struct{ all, failed float64 }
-	sums := map[string]*sum{}
+	all, failed := map[string]float64{}, map[string]float64{}
 	for _, v := range d.Values {
 		if v.Name != cluster.DigestGRPCRequests || len(v.Labels) != 3 {
 			continue
 		}
 		method := v.Labels[0][strings.LastIndexByte(v.Labels[0], '.')+1:] + "/" + v.Labels[1]
-		if sums[method] == nil {
-			sums[method] = &sum{}
-		}
-		sums[method].all += v.Value
+		all[method] += v.Value
 		if v.Labels[2] != "OK" {
-			sums[method].failed += v.Value
+			failed[method] += v.Value
 		}
 	}
 
-	methods := slices.SortedFunc(maps.Keys(sums), func(a, b string) int {
-		return cmp.Or(cmp.Compare(sums[b].all, sums[a].all), strings.Compare(a, b))
+	methods := slices.SortedFunc(maps.Keys(all), func(a, b string) int {
+		return cmp.Or(cmp.Compare(all[b], all[a]), strings.Compare(a, b))
 	})
 	var calls []methodStats
 	for _, m := range methods[:min(len(methods), maxShownMethods)] {
-		c := methodStats{Method: m, Answered: formatCount(sums[m].all), Failed: formatCount(sums[m].failed)}
+		c := methodStats{Method: m, Answered: formatCount(all[m]), Failed: formatCount(failed[m])}
 		if i := slices.IndexFunc(recent, func(r cluster.Rate) bool { return r.Name == m }); i >= 0 {
 			c.Rate = diagnose.FormatRate(recent[i].PerSecond)
 		}
