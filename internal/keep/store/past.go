@@ -36,7 +36,6 @@ func (p *Point) Rows() iter.Seq[Row] {
 // PointsOf converts rows to points for charts. Each point shows the worst value
 // of its period, so that an outage of a minute is visible in the chart of a year.
 func PointsOf(rows []PackedRow) []Point {
-
 	var points []Point
 	for _, r := range slices.SortedFunc(slices.Values(rows), CompareRows) {
 		if len(points) == 0 || !points[len(points)-1].At.Equal(r.At) {

@@ -38,7 +38,6 @@ func eventOf(e *store.Event) eventJSON {
 		ID: strconv.FormatUint(e.ID, 10), Time: toUTCMillis(e.Time), Type: e.Type, Severity: e.Severity,
 		Cluster: e.Cluster, Member: e.Member, Message: e.Message, Data: orEmptyMap(e.Data),
 	}
-
 }
 
 // eventFilter parses the parameters that the list and the stream have in common.

@@ -16,7 +16,8 @@ func (a *api) pprofRoutes() []route {
 	}
 
 	profile := func(path string, h http.HandlerFunc) route {
-		return route{pattern: "GET /debug/pprof/" + path, permission: permProfile, isPage: true, handler: validateSecondsParam(infallible(httpserver.UntilShutdown(h)))}
+		serve := validateSecondsParam(infallible(httpserver.UntilShutdown(h)))
+		return route{pattern: "GET /debug/pprof/" + path, permission: permProfile, isPage: true, handler: serve}
 	}
 	return []route{
 		profile("", pprof.Index), // It also serves the named profiles, such as heap and goroutine.

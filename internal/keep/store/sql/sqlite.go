@@ -47,7 +47,6 @@ func createFile(path string) error {
 
 // openFile returns a connection pool for an SQLite file. createFile must be called before the pool is used.
 func openFile(path string) (*sql.DB, error) {
-
 	pragmas := url.Values{"_txlock": {"immediate"}, "_pragma": {
 		"busy_timeout(5000)", // first, because the others may have to wait
 		"journal_mode(WAL)",  // readers do not block the writer

@@ -19,7 +19,6 @@ type benchmarkRow struct {
 const maxShownBenchmarks = 10
 
 func benchmarkRows(runs []jobs.Run, now time.Time) (rows []benchmarkRow) {
-
 	for _, run := range runs[:min(len(runs), maxShownBenchmarks)] {
 		row := benchmarkRow{Run: run, Clock: formatTime(run.Started, now), Running: run.State == "running", Rate: unknown, P50: unknown, P99: unknown, Errors: unknown}
 		if p := run.Progress; p != nil && p.Throughput > 0 {

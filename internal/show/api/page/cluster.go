@@ -122,7 +122,8 @@ func clusterPageOf(view *fleet.View, points []store.Point, events []store.Event,
 	for _, c := range diagnose.ClientsOf(view) {
 		p.Clients = append(p.Clients, clientRow{
 			Member: c.Member, Path: url.PathEscape(c.Member), Versions: diagnose.FormatRates(c.Versions), Methods: diagnose.FormatRates(c.Methods),
-			Watchers: formatOptional(c.Watchers, formatCount), Slow: formatOptional(c.SlowWatchers, formatCount), Pending: formatOptional(c.PendingEvents, formatCount),
+			Watchers: formatOptional(c.Watchers, formatCount), Slow: formatOptional(c.SlowWatchers, formatCount),
+			Pending: formatOptional(c.PendingEvents, formatCount),
 		})
 	}
 

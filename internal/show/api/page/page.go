@@ -154,7 +154,6 @@ type frame struct {
 
 // sendPage sends a whole page.
 func (p *pages) sendPage(w http.ResponseWriter, r *http.Request, f frame) error {
-
 	f.Seen = cmp.Or(f.Seen, time.Now())
 	f.Site, f.Metrics = &p.Options, p.Metrics(r)
 	if caller := httpserver.CallerOf(r.Context()); caller.Known {
