@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
-
 	"github.com/etcd-monitor/etcd-monitor/internal/base/webclient"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
-
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 	"github.com/etcd-monitor/etcd-monitor/internal/show/alert"

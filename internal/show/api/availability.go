@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
-
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 

@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
-
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )

@@ -13,10 +13,10 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/getkin/kin-openapi/openapi3"
+
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
-
-	"github.com/getkin/kin-openapi/openapi3"
 )
 
 // judge validates every response of next against openapi.yaml. serve wraps every handler

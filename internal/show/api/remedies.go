@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
-
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/remedy"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
