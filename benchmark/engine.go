@@ -28,6 +28,7 @@ const (
 )
 
 // Engines returns the names of all engines.
+// Engines are built in, because they need the connection settings, whose types are internal.
 func Engines() []string { return []string{EngineAuto, EngineH2, EngineGRPC} }
 
 // selectEngine returns the engine to use and whether it needs a self-check. The choice depends only

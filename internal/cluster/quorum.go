@@ -123,6 +123,8 @@ func advertisedURLsReachable(o Observation, list chosenList) bool {
 }
 
 // noStatusReason says why no member returned its Status.
+// A rejected login and an unanswered one share the reason auth, because the rules match that label. Only findings
+// and messages tell them apart.
 func noStatusReason(answers []Answer) Unknown {
 	failed := func(match func(Reason) bool) bool {
 		return slices.ContainsFunc(answers, func(a Answer) bool {

@@ -19,6 +19,7 @@ type DataVolume struct {
 }
 
 // DataVolumes lists the data volumes of the clusters that have the key data_volume.
+// Clusters do not inherit the key, because a shared selector would blame one disk on all of them.
 func (f *File) DataVolumes() (all []DataVolume) {
 	d := f.c.doc
 	for _, path := range d.clusterPaths() {

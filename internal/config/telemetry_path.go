@@ -8,6 +8,7 @@ import (
 )
 
 // DefaultTelemetryPath is the default of api.telemetry_path.
+// The path is a configuration key, and not only a flag, because render and the chart must know it.
 const DefaultTelemetryPath = "/metrics"
 
 // reservedPaths belong to other routes, with everything below them. Routes that are switched off count too, so

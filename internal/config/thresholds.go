@@ -169,10 +169,12 @@ var thresholdSpecs = []thresholdSpec{
 		doc: "Maximum age of the latest backup.",
 	},
 	{
+		// A smaller fall is normal when jobs finish or applications scale down.
 		name: ThresholdKeysFallRatio, kind: kindNumber, def: "0.1", check: allChecks(checkPositive, checkRatio),
 		doc: "Report a possible mass deletion when this fraction of all keys (0 to 1) disappears within five minutes.",
 	},
 	{
+		// In a small cluster, a few expired leases can be a tenth of all keys.
 		name: ThresholdKeysFallMin, kind: kindNumber, def: "100", check: checkPositive,
 		doc: "Minimum number of keys that must disappear before a possible mass deletion is reported, regardless of the fraction.",
 	},

@@ -135,6 +135,7 @@ func (t *target) config(ctx context.Context) (_ *config.File, err error) {
 
 // configuredCluster returns the selected cluster's configuration with the credentials chosen by --login. The
 // connection flags are not applied.
+// Even reads use the credentials for operations, so that those of the exporter can have minimal permissions.
 func (t *target) configuredCluster(ctx context.Context) (config.Cluster, error) {
 	if t.batchCluster != nil {
 		if t.name != "" && t.name != t.batchCluster.Name {

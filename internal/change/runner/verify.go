@@ -206,6 +206,8 @@ func (r *run) doubtAboutID() string {
 
 // judge compares a cluster with the plan. It fails on evidence that other data is served, and without an answer. It
 // only warns of everything else.
+// A warning still exits with 0, because a late member is no failure, and a platform's own procedure chooses an ID
+// that the plan cannot know.
 func judge(want step.Expected, seen finding) (remarks []string, verdict error) {
 	warnings := slices.Clone(seen.Warnings)
 	switch seen.Data {

@@ -137,6 +137,8 @@ func (b ByKey) explainNoDeletion(r Request, live Keys) Choice {
 
 // deletionsOf returns one deletion for each revision that deleted any of the keys, latest first. keys holds
 // the combined history of the backup and the cluster.
+// Keys that are newer than the backup thus come from the cluster's history, so that one run undoes the whole
+// deletion.
 func (b ByKey) deletionsOf(r Request, now liveState, keys, saved Keys) []deletion {
 	byRevision := map[int64]*deletion{}
 	var creations []int64

@@ -157,6 +157,7 @@ func (l Logs) lastErrors(concluded []Finding) []string {
 var inLog = []Source{Log}
 
 // maxLogAge is how long a logged problem counts as ongoing, unless the live evidence shows otherwise.
+// Yesterday's slow disk must not explain today's outage.
 const maxLogAge = 10 * time.Minute
 
 // Beside reconciles the log findings with live evidence from the cluster. It returns the updated findings,

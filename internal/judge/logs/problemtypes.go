@@ -11,6 +11,8 @@ import (
 
 // problemTypes are tried in order, with root causes before their consequences. For example, a database that
 // cannot be opened because the disk is full must not be reported as damaged.
+// They come from the fatal exits in etcd's source, with which a test compares them. Assertions that only a bug can
+// trigger are left out, and reported as a crash.
 var problemTypes = slices.Concat(hostProblems, dataProblems, clusterProblems, settingProblems, runtimeProblems, fallbackProblems)
 
 var hostProblems = []problemType{

@@ -55,7 +55,8 @@ func (a *api) visibleClusters(may *rights) (names []string) {
 
 // scopedHandler returns the api for a caller who may not see every cluster. It serves all routes, but its data
 // sources contain only the visible clusters, so no route can reveal another cluster or needs its own check. Only
-// gaps in the event IDs and a shared backup location reveal that other clusters exist.
+// gaps in the event IDs and a shared backup location reveal that other clusters exist, and the ID of one that
+// responds at a visible cluster's endpoints, which is needed to diagnose a wrong endpoint.
 func (a *api) scopedHandler(may *rights) http.Handler {
 	names := a.visibleClusters(may)
 	key := strings.Join(names, "\n")

@@ -35,6 +35,7 @@ type Exporter struct {
 }
 
 // ExporterFinding is a finding of the exporter, without its steps.
+// Any local program can listen on the exporter's port, so no command that it suggests is shown.
 type ExporterFinding struct {
 	ID       check.ID         `json:"id"`
 	Severity cluster.Severity `json:"severity"`

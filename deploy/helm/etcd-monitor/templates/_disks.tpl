@@ -102,6 +102,7 @@
 {{- end }}
 
 {{- /* The kubelet evicts our pod when the disk is filling, so a node counts for another day. */}}
+{{- /* Our own pods identify the nodes, because host names need not be node names, and kube-state-metrics may be missing. */}}
 {{- $pods := `(up{etcd_node!=""} or on (etcd_node) last_over_time(up{etcd_node!=""}[1d]))` }}
 {{- $pods = printf "%s and on (job, instance) last_over_time(etcd_monitor_cluster_up{%s=%q}[1d])" $pods $site.cluster .name }}
 

@@ -2,6 +2,7 @@
 {{- if .Values.operator.enabled }}
 {{- $name := include "etcd-monitor.name" . }}
 {{- $labels := include "etcd-monitor.labels" . | fromYaml }}
+{{- /* The CustomResourceDefinitions are templates, because Helm never updates those in crds/, and tries to install them even for users without permission. */}}
 {{- if and .Values.operator.crds (not (include "etcd-monitor.rival" (list . "CustomResourceDefinitions"))) }}
 {{- range $file, $_ := .Files.Glob "files/crds/*.yaml" }}
 {{- $crd := $.Files.Get $file | fromYaml }}
