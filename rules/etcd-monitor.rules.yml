@@ -750,6 +750,8 @@ groups:
       # Restarting the leader, or moving leadership away before a restart, is one change. The limit
       # allows for a rolling restart of three members. It rises by one for each additional voting
       # member that the cluster had in that hour.
+      # Planned handovers count too, because etcd's metrics do not tell them
+      # from elections.
       - alert: EtcdLeaderFlapping
         expr: >-
           etcd_monitor:leader_changes:count1h > on (cluster) (

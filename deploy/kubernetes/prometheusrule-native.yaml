@@ -952,6 +952,8 @@ spec:
             , "was", "", "job"), "job", "", "cluster", ".+"), "method", "$1", "type", "(.*)")))
         # Whether request latency is measured, 1 or 0. Where this is 0, the next alert
         # cannot fire.
+        # No alert reports a 0, because it would fire on every default
+        # installation up to etcd 3.6.
         - record: etcd_server:request_duration_measured
           expr: |-
             group by (cluster, job, via) (etcd_server:request_duration_seconds:p99) or on (cluster, job, via) 0 * group by (cluster, job, via) (etcd_server:member)
