@@ -7,9 +7,11 @@ import (
 	"maps"
 	"net"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/alerting/rulefile"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/rules"
@@ -63,6 +65,9 @@ func (j *judgement) judgeVolumes() {
 
 	// If this server evaluates no bundled rules at all, judgeRules has said so.
 	if loaded := filter(j.rules.value, j.volumes.set.owns); len(loaded) > 0 || len(j.report.Rules) > 0 {
+		if hasReleases(loaded) {
+			loaded = j.extractScopes(filter(loaded, j.isForConfiguredVolumes))
+		}
 		for _, r := range j.volumes.set.rules {
 			loaded = r.rejoin(loaded)
 		}
@@ -85,6 +90,19 @@ func (j *judgement) judgeVolumes() {
 		}
 		j.listVolumes(volume.Cluster, j.volumes.matched[i])
 	}
+}
+
+// isForConfiguredVolumes reports whether a disk rule belongs to one of our clusters, and not to another Helm release.
+func (j *judgement) isForConfiguredVolumes(l loadedRule) bool {
+	_, scope := promql.Unscope(l.Query)
+	namesClusters := strings.Contains(l.Query, "node_filesystem_") // Such a rule gives each volume its cluster's name.
+
+	return slices.ContainsFunc(j.volumes.configured, func(v config.DataVolume) bool {
+		if namesClusters && l.Labels[releaseLabel] == "" {
+			return strings.Contains(l.Query, strconv.Quote(v.Cluster))
+		}
+		return scope.MayMatch(labels{j.site.Label(): v.Cluster})
+	})
 }
 
 // rejoin returns the loaded rules with r in one piece, if they have it in several. `render prometheusrule` divides

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -65,6 +66,32 @@ func TestVolumeRuleMayBeLoadedInParts(t *testing.T) {
 
 		if r := judge(f, nil); codes(r) != want {
 			t.Errorf("parts %s: got %q, want %q:\n%s", order, codes(r), want, r.fullText())
+		}
+	}
+}
+
+func TestVolumeRulesOfHelmReleasesAreCurrent(t *testing.T) {
+	t.Parallel()
+	for releases, want := range map[string]string{"prod": "", "test prod": "", "test": "rules_missing"} {
+		f := healthyFacts(t)
+		etcdtest.OK(t, f.expectVolumes([]config.DataVolume{{Cluster: "prod", Matchers: `job="a"`}}))
+		f.volumes.matched = [][]sample{{{}}}
+
+		for name := range strings.FieldsSeq(releases) {
+			first := len(f.rules.value)
+			f.load(ofAPIServer+1, nil)
+			for i, r := range f.volumes.set.rules {
+				l := &f.rules.value[first+i]
+				l.Query = regexp.MustCompile(`etcd_monitor:[\w:]+`).ReplaceAllString(l.Query, `$0{cluster=~"|prod"}`)
+				l.Query = strings.ReplaceAll(l.Query, `prod"`, name+`"`)
+				if r.Alert != "" {
+					l.Labels = mergeLabels(l.Labels, labels{releaseLabel: "monitoring/" + name})
+				}
+			}
+		}
+
+		if r := judge(f, nil); codes(r) != want {
+			t.Errorf("releases %s: got %q, want %q:\n%s", releases, codes(r), want, r.fullText())
 		}
 	}
 }

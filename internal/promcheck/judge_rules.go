@@ -80,7 +80,7 @@ func renderAdvice(set string) string {
 	switch set {
 	case rulefile.DataVolume:
 		return "Load the output of `etcd-monitor render rules`, rendered with your configuration. " +
-			"If you do not use the exporter's rules, or the chart installs them, render only the set " + set + "."
+			"If you do not use the exporter's rules, render only the set " + set + ". With the chart, set `data_volume` under `config`."
 	case rules.APIServer:
 		set += " --quota=SIZE"
 	}

@@ -10,10 +10,14 @@ import (
 // releaseLabel is the label that a Helm release adds to its alerts if it covers only its own clusters.
 const releaseLabel = "etcd_monitor_release"
 
+func hasReleases(loaded []loadedRule) bool {
+	return slices.ContainsFunc(loaded, func(l loadedRule) bool { return l.Labels[releaseLabel] != "" })
+}
+
 // extractScopes removes the Helm release's cluster selector from each rule's query and stores it in the rule's
 // scope. The selector is taken from any rule of the release, because some rules read no per-cluster series.
 func (f *facts) extractScopes(loaded []loadedRule) []loadedRule {
-	if !slices.ContainsFunc(loaded, func(l loadedRule) bool { return l.Labels[releaseLabel] != "" }) {
+	if !hasReleases(loaded) {
 		return loaded
 	}
 

@@ -8,7 +8,9 @@
 {{- else if include "etcd-monitor.exporter" . }}
 
 The chart has not looked for other rules. Set prometheusOperator.checkOtherRules=true, or check these yourself:
+{{- if not .Values.prometheusOperator.ownClustersOnly }}
 * Beside another release, alerts fire twice unless both set prometheusOperator.ownClustersOnly=true.
+{{- end }}
 * kube-prometheus-stack takes the exporter for an etcd unless it has defaultRules.rules.etcd=false.
 {{- end }}
 {{- end }}
