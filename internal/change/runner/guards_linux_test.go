@@ -226,8 +226,11 @@ func TestStepsStopNoMemberOfAWorkingMajority(t *testing.T) {
 
 				s := c.step(m)
 				if c.want != goesOn {
-					m.refuses(s, c.want)
+					refusal := m.refuses(s, c.want)
 					m.options.Values[quorumIsLost] = "1"
+					if refusal.says("a quorum again") { // What was confirmed without evidence does not overrule it.
+						m.confirm(m.refuses(s, c.want))
+					}
 				}
 				if c.want == refuses {
 					m.refuses(s, refuses)
@@ -333,6 +336,20 @@ func TestStepOfAnotherPlanNamesTheEarlierOne(t *testing.T) {
 		m.site.PlanID = "2"
 		m.refuses(m.restore().swap, "This machine has followed the plan 1, and this step is of the plan 2")
 		if r := m.do(m.restore().prepare[1]); !r.says("has followed the plan 1") {
+			m.t.Error(r)
+		}
+	})
+}
+
+func TestDeclinedReplacementSaysHowToStartTheMember(t *testing.T) {
+	onMachine(t, platform.Systemd, func(m *machine) {
+		s := m.site.Step(step.Discard)
+		s.Member.IDs, s.Commands = []step.ID{2}, []string{"etcd-monitor ctl member replace m2 m2"}
+		m.is(2)
+		m.start()
+		m.options.Confirm = func(context.Context) bool { return false }
+
+		if r := m.try(s); r.ok || !r.says(m.site.Start()[0]) || ownerOfData(m.etcdDir) != 2 {
 			m.t.Error(r)
 		}
 	})

@@ -37,6 +37,9 @@ func (r *run) discard() error {
 	// A dry run of the commands fails unless the other members have a quorum. It may also fail while the member runs.
 	isStopped := r.isStopped()
 	r.willFreeData()
+	if len(r.Commands) > 0 && !isStopped && r.site.StartByHand() == "" {
+		r.willSay("If the step ends before the data is moved, start etcd again with: " + strings.Join(r.site.Start(), " && "))
+	}
 	for _, command := range r.Commands {
 		if isStopped {
 			r.rehearse(command)

@@ -264,7 +264,7 @@ func (r *run) requireMounted() error {
 
 	doubt := r.etcd.Data.NotMounted + " is in /etc/fstab, but is not mounted, so the old data may return at the next boot. " +
 		"Mount it, or remove its line."
-	return r.requireConfirmation(dataDirIsRight, r.codeFor(r.dir), doubt, "it will stay unmounted")
+	return r.requireConfirmation(dataDirIsRight, r.codeFor("unmounted "+r.dir), doubt, "it will stay unmounted")
 }
 
 // isOwnCluster reports whether anything ties the data to the step. Its ID may be from another restore.
@@ -325,7 +325,7 @@ var errNeedsRoot = errors.New("this step needs root")
 
 func (r *run) needsRoot() error {
 	if r.ScriptFile == "" {
-		return fmt.Errorf("%w: put sudo before it", errNeedsRoot)
+		return fmt.Errorf("%w: run it in a root shell (sudo -i)", errNeedsRoot) // A plain sudo would drop the confirmations.
 	}
 	return fmt.Errorf("%w: %s", errNeedsRoot, r.again(""))
 }

@@ -58,8 +58,10 @@ func (r *run) requireNoOldLeader() error {
 	said := r.askAll(r.urlsOf(mustHaveLeft))
 	for _, m := range lists.Filter(r.Quorum.Members, mustHaveLeft) {
 		if s, _ := said.of(m.ID); s.HasLeader && !s.IsLearner {
-			return r.confirmLostQuorum("The old cluster has a quorum again: its member " + m.ID.String() +
-				" has a leader. It needs no recovery: start this member, or replace it.")
+			// This has its own value: what an earlier step had confirmed for want of answers must not overrule an answer.
+			doubt := "The old cluster has a quorum again: its member " + m.ID.String() +
+				" has a leader. It needs no recovery: start this member, or replace it."
+			return r.requireConfirmation(quorumIsLost, r.Plan+"-despite-leader", doubt, "the quorum is lost")
 		}
 	}
 	return nil

@@ -245,13 +245,15 @@ func (r *run) retire() error {
 // willKeepStopped keeps a former member from starting at boot; a parked manifest does that already. A machine that may
 // be meant to stay is left to the operator, because its member would be missing only after the next reboot.
 func (r *run) willKeepStopped() {
-	disable := "systemctl disable " + display.ShellQuote(r.site.Step("").Site.Unit)
+	unit := display.ShellQuote(r.site.Step("").Site.Unit)
+	disable := "systemctl disable " + unit
 	isEnabled := r.unitProperty("UnitFileState") == "enabled"
 	isLeaving := r.record.Stage == untouched && (r.Yes || r.holdsOwnData(r.dir))
 
 	switch {
 	case isEnabled && isLeaving:
 		r.willRun(disable)
+		r.willSay("If this machine joins again, run: systemctl enable " + unit)
 	case isEnabled:
 		r.byHand = "If this machine leaves the cluster, keep etcd from starting at boot: " + disable
 	case r.site.Name == platform.Compose:

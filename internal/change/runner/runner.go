@@ -222,6 +222,14 @@ func (r *run) will(what string, do func() error) {
 	r.changes = append(r.changes, change{what: what, do: do})
 }
 
+// willSay queues a remark that is true only after the changes before it.
+func (r *run) willSay(text string) {
+	r.will("", func() error {
+		r.say("%s", text)
+		return nil
+	})
+}
+
 // outcome ends a step successfully, with a sentence that says how.
 type outcome string
 

@@ -132,7 +132,8 @@ func TestFormerMemberDoesNotReturnAtBoot(t *testing.T) {
 			}
 
 			r := m.do(retire(m))
-			if slices.Contains(m.ran, "systemctl disable etcd") != c.disables || r.says("by hand") == c.disables {
+			if slices.Contains(m.ran, "systemctl disable etcd") != c.disables || r.says("by hand") == c.disables ||
+				r.says("systemctl enable etcd") != c.disables {
 				m.t.Error(name, r)
 			}
 		})
