@@ -62,7 +62,7 @@ func (h *localCluster) processOf(m *host.Member, view *fleet.View, observedSince
 		return nil
 	}
 
-	p := &logs.Process{Name: m.Name(), Watched: observedSince, Serves: serving, Healthy: view.Health.State == cluster.Healthy, OnHost: h.Has}
+	p := &logs.Process{Name: m.Name(), Watched: observedSince, Serves: serving, Healthy: view.Health.WorksNow(), OnHost: h.Has}
 	p.RejectsUs = slices.ContainsFunc(view.Verdict.Failed, func(f cluster.EndpointFailure) bool { return f.Failure.Reason.TLS() })
 	if m.Process != nil { // The process may not be visible to this user.
 		p.Started = m.Process.Started

@@ -121,12 +121,16 @@ func (f Finding) healthSeverity() cluster.Severity {
 
 	// Scripts hold back reboots while a cluster is unhealthy, which these risks alone must not cause. If one
 	// takes effect, there is a finding about the outage too.
-	isHostFlaw := f.Source == Host && f.ID != MemberStopped && f.ID != OutOfDiskSpace
-	isRisk := isHostFlaw || f.ID.Check().Subject == Versions
-	if f.Severity == cluster.Critical && isRisk {
+	if f.Severity == cluster.Critical && f.isRisk() {
 		return cluster.Warning
 	}
 	return f.Severity
+}
+
+// isRisk reports whether the finding is about harm that may come, in a cluster that may work well now.
+func (f Finding) isRisk() bool {
+	isHostFlaw := f.Source == Host && f.ID != MemberStopped && f.ID != OutOfDiskSpace
+	return isHostFlaw || f.ID.Check().Subject == Versions
 }
 
 // decidesHealth reports whether the finding keeps the cluster from being healthy.

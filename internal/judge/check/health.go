@@ -108,6 +108,11 @@ func stateOf(findings []Finding, chosen func(Finding) bool) cluster.HealthState 
 	return worst.State()
 }
 
+// WorksNow reports whether the cluster would be healthy but for risks and for its backups.
+func (h Health) WorksNow() bool {
+	return stateOf(h.Findings, func(f Finding) bool { return !f.isRisk() && f.ID.Check().Subject != Backup }) == cluster.Healthy
+}
+
 // StateOf returns a member's state, considering only the findings of one subject. An empty member means the
 // whole cluster.
 func (h Health) StateOf(subject Subject, member string) cluster.HealthState {

@@ -11,9 +11,9 @@ import (
 
 // clusterChoiceFindings returns findings which warn that the detected cluster may not be the one that the user meant. They
 // are omitted if the detected cluster has problems of its own, because they would only distract.
-func clusterChoiceFindings(here *host.Host, e *Evidence, state cluster.HealthState) (found []Finding) {
+func clusterChoiceFindings(here *host.Host, e *Evidence, h Health) (found []Finding) {
 	for _, d := range here.Doubts() {
-		if state == cluster.Unhealthy || d.Stopped != nil && (state != cluster.Healthy || mayBeHiddenResponder(here, d.Stopped, e)) {
+		if h.State == cluster.Unhealthy || d.Stopped != nil && (!h.WorksNow() || mayBeHiddenResponder(here, d.Stopped, e)) {
 			continue
 		}
 

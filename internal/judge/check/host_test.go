@@ -23,7 +23,7 @@ type hostCase struct {
 	given hostChange
 	finds cluster.Severity // empty for a near miss
 	says  string           // a part of the text, the figures or the steps of that finding
-	also  string           // severity and ID of the only other finding, besides that the member is stopped
+	also  string           // severities and IDs of the other findings, with commas, besides that the member is stopped
 }
 
 type hostCases map[check.ID][]hostCase
@@ -57,7 +57,7 @@ func (c hostCase) run(t *testing.T, id check.ID) {
 		want = append(want, fmt.Sprint(c.finds, " ", id))
 	}
 	if c.also != "" {
-		want = append(want, c.also)
+		want = append(want, strings.Split(c.also, ", ")...)
 	}
 	if s.stopped != "" && id != check.MemberStopped {
 		want = append(want, fmt.Sprint(s.stopped, " ", check.MemberStopped))

@@ -155,7 +155,7 @@ func (h Health) OnHost(here *host.Host, e *Evidence, logged []Finding, voters cl
 			h.Findings[i].mayBeHarmless = false
 		}
 	}
-	return h.With(clusterChoiceFindings(here, e, h.With().State)...)
+	return h.With(clusterChoiceFindings(here, e, h.With())...)
 }
 
 // clusterSize returns the number of members in the cluster, including this one. logged is the size according

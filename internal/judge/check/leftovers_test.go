@@ -51,6 +51,10 @@ var leftoverCases = hostCases{
 		{name: "a container at the default endpoint", given: all(running, inContainer)},
 		{name: "a unit at another address", given: all(running, defaultSilent)},
 		{name: "an enabled unit", given: besideStopped(all()), finds: cluster.SeverityUnknown, says: "status other", also: otherMember},
+		{
+			name: "an enabled unit, beside a mere risk", given: all(besideStopped(all()), trustsItself("root", 1)),
+			finds: cluster.SeverityUnknown, says: "status other", also: "warning root_certificate_set, " + otherMember,
+		},
 		{name: "a disabled unit", given: besideStopped(func(s *scene) { s.Wanted = false }), also: otherMember},
 		{name: "a unit whose process is hidden", given: besideStopped(func(s *scene) { s.Active = true }), also: otherMember},
 		{name: "a unit with the same data", given: besideStopped(func(s *scene) { s.Data.OnHost = "/var/lib/etcd" }), also: otherMember},

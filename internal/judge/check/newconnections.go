@@ -20,8 +20,9 @@ var newConnections = subject{name: Connections, detectors: []func(*detectorRun){
 	{
 		ID: ClientsLockedOut, Meaning: "No voting member is accepting new connections from us, although an existing connection works.",
 		Needs: []Source{ClientAPI}, Traits: StableText, Alert: "EtcdNewConnectionsFailing",
-		Steps: fixedStep("Do not restart clients that are still working. On another client's host, check whether the fault affects only etcd-monitor:",
-			"etcdctl endpoint health"),
+		// The command is part of the text, because a step's commands are rewritten for this host.
+		Steps: fixedStep("Do not restart clients that are still working. " +
+			"To see whether the fault affects only etcd-monitor, run `etcdctl endpoint health` on another client's host."),
 	},
 	{
 		ID: ConnectionsFailing, Meaning: "New connections to a member are failing, although an earlier one worked.",
