@@ -18,7 +18,7 @@ const namePrefix = "etcd-"
 
 const additionsHeader = `# What an existing Alertmanager needs for etcd-monitor's alerts. Add each entry to the list of
 # the same name in your file, and put the route before your own. None of it touches other alerts.
-# The inhibit_rules are optional. They mute warnings that follow from another alert, and never a page.`
+# Only the inhibit_rules are optional. They mute warnings that follow from another alert, and never a page.`
 
 const inhibitionsHeader = `# Optional: add these to the inhibit_rules of your Alertmanager. They mute those warnings of
 # etcd-monitor that follow from another of its alerts, and never a page or other alerts.`
@@ -48,20 +48,21 @@ func (d *Delivery) Additions(templates string) ([]byte, error) {
 // dumpAdditions returns additions that consist of the given entries and the inhibition rules in top. Unless templates
 // is "", they also have the templates, and the time intervals in top.
 func (d *Delivery) dumpAdditions(top, routes, receivers *yaml.Node, templates string) ([]byte, error) {
-	additions := yamlnode.Mapping("route", yamlnode.Mapping("routes", routes), "receivers", receivers,
-		"inhibit_rules", yamlnode.Get(top, "inhibit_rules"))
+	additions := yamlnode.Mapping()
 	additions.HeadComment = withRequirements(additionsHeader, d.Requirements)
-	if templates == "" {
-		return yamlnode.Dump(additions)
+	if templates != "" { // They come first, because Alertmanager notices their absence only when it sends.
+		yamlnode.Set(additions, "templates", yamlnode.List(templates))
 	}
+	yamlnode.Set(additions, "route", yamlnode.Mapping("routes", routes))
+	yamlnode.Set(additions, "receivers", receivers)
 
-	yamlnode.Set(additions, "templates", yamlnode.List(templates))
-	if intervals := yamlnode.Get(top, "time_intervals"); intervals != nil {
+	if intervals := yamlnode.Get(top, "time_intervals"); templates != "" && intervals != nil {
 		for _, interval := range intervals.Content {
 			prefixName(interval, "name")
 		}
 		yamlnode.Set(additions, "time_intervals", intervals)
 	}
+	yamlnode.Set(additions, "inhibit_rules", yamlnode.Get(top, "inhibit_rules"))
 	return yamlnode.Dump(additions)
 }
 

@@ -52,7 +52,7 @@ func (s debianServer) blocks(page, heading string) (all []string) {
 	_, section, _ := strings.Cut(string(read(s.t, "../docs/"+page)), "\n## "+heading+"\n")
 	section, _, _ = strings.Cut(section, "\n## ")
 	section = strings.NewReplacer("HOST", "10.0.0.1", "alertmanager.example.com", "localhost",
-		"https://hooks.slack.com/...", s.sinks.URL+"/slack").Replace(section)
+		"https://hooks.slack.com/...", s.sinks.URL+"/slack", `mountpoint="/var/lib/etcd"`, `mountpoint="/"`).Replace(section)
 
 	for _, block := range regexp.MustCompile("(?s)```\\w+\n(.*?)\n *```").FindAllStringSubmatch(section, -1) {
 		all = append(all, block[1])
