@@ -21,6 +21,7 @@ var foreignFlags = []string{
 	"conns", "fdatasync", // etcd's benchmark, fio
 	"rules.alert.for-grace-period",                                         // Prometheus
 	"enable-feature",                                                       // Alertmanager
+	"force-confold",                                                        // dpkg
 	"no-block",                                                             // systemctl
 	"next-cluster-version-compatible",                                      // etcd 3.4
 	"enable-v2",                                                            // etcd up to 3.5

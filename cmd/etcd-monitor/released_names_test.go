@@ -9,22 +9,26 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
-// releasedNamesFile has the heading of the last release in the changelog, and then the names that its manual shows.
+// releasedNamesFile has the heading of the last release in the changelog, and then the names that its manual, or an earlier one, shows.
 const releasedNamesFile = "testdata/released-names.txt"
 
 var recordRelease = flag.String("record-release", "", "replace "+releasedNamesFile+" with the names of this version")
 
 func TestReleasedNamesStayOrHaveUpgradeStep(t *testing.T) {
 	current := currentNames(t)
+	released := strings.Split(strings.TrimSpace(fileText(t, releasedNamesFile)), "\n")
 	if *recordRelease != "" {
-		lines := append([]string{"## " + *recordRelease}, shownInManual(t, current)...)
-		etcdtest.OK(t, os.WriteFile(releasedNamesFile, []byte(strings.Join(lines, "\n")+"\n"), 0o644))
+		// Programs still use a name after the manual has ceased to show it.
+		shown := shownInManual(t, current)
+		isPromised := func(name string) bool { return slices.Contains(shown, name) || slices.Contains(released, name) }
+		released = append([]string{"## " + *recordRelease}, lists.Filter(current, isPromised)...)
+		etcdtest.OK(t, os.WriteFile(releasedNamesFile, []byte(strings.Join(released, "\n")+"\n"), 0o644))
 	}
 
-	released := strings.Split(strings.TrimSpace(fileText(t, releasedNamesFile)), "\n")
 	steps := upgradeStepsSince(t, released[0], fileText(t, repo+"/CHANGELOG.md"))
 	for _, name := range lostNames(released[1:], current, steps) {
 		t.Errorf("%s is gone: bring it back, or add \"Replace `%s` with …\" or \"Remove …\" to the Upgrade steps in CHANGELOG.md", name, lastWord(name))

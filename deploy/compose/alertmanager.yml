@@ -58,6 +58,7 @@ inhibit_rules:
     equal: [cluster]
 
   # The latency alert for a write method already reports the same slow writes.
+  # It mutes the others, and not the reverse, because it usually fires first.
   - source_matchers: ['alertname = "EtcdServerGRPCRequestsSlow"', 'method =~ "Put|DeleteRange|Txn"', 'origin = "native"']
     target_matchers: ['alertname =~ "Etcd(Server)?(WritesSlow)"', 'origin =~ "exporter|native"', 'severity =~ "warning|info"']
     equal: [cluster]

@@ -374,6 +374,7 @@ func TestAllFindingCodesAreDocumented(t *testing.T) {
 	}
 
 	declared, documented := found("codes.go", `Code = "(\w+)"`), found("../../docs/prometheus.md", "\\| `(\\w+_\\w+)` \\|")
+	documented = slices.DeleteFunc(documented, func(name string) bool { return strings.HasPrefix(name, "etcd_monitor_") }) // The page lists metrics too.
 	if len(declared) == 0 || !slices.Equal(declared, documented) {
 		t.Errorf("declared:\n%v\ndocumented:\n%v", declared, documented)
 	}

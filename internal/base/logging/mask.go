@@ -111,9 +111,11 @@ func MaskExternal(text string) string {
 
 // jsonSecret matches a JSON field whose name ends with one of secretKeys. Few processes
 // ever log JSON values, so it is compiled on first use.
-var jsonSecret = lazyregexp.New(`(?i)("[^"\\]*(?:` + strings.Join(secretKeys, "|") + `)"\s*:\s*)"(?:[^"\\]|\\.)*"`)
+var jsonSecret = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?i)("[^"\\]*(?:` + strings.Join(secretKeys, "|") + `)"\s*:\s*)"(?:[^"\\]|\\.)*"`)
+})
 
 // maskJSONFields masks the string values of secret fields in JSON text.
 func maskJSONFields(text string) string {
-	return jsonSecret.ReplaceAllString(text, `${1}"`+mask+`"`)
+	return jsonSecret().ReplaceAllString(text, `${1}"`+mask+`"`)
 }
