@@ -41,6 +41,7 @@ func TestRenderNeverExposesTheSecretsOfCustomRoutes(t *testing.T) {
 		{integration: "webhook_configs: [{url_file: /u, http_config: {http_headers: {Key: {secrets: [hunter2]}}}}]", mode: 0o600, refusal: "in files"},
 		{integration: "webhook_configs: [{url_file: /u, http_config: {proxy_url: 'http://a:hunter2@b'}}]", mode: 0o600, refusal: "no _file form"},
 		{integration: "webhook_configs: [{url: 'http://localhost:5001/'}]", mode: 0o644},
+		{integration: "slack_configs: [{api_url: 'https://slack.com/api/chat.postMessage', http_config: {authorization: {credentials_file: /t}}}]", mode: 0o600},
 		{integration: "pagerduty_configs: [{routing_key_file: /key}] # was hunter2", mode: 0o600},
 	} {
 		dir := openDirectory(t)

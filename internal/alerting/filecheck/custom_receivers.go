@@ -110,8 +110,11 @@ func (c *routesChecker) isGlobal(integration, setting string) bool {
 	return false
 }
 
+// slackBotURL is the same for every bot, whose token is a setting of its own.
+const slackBotURL = "https://slack.com/api/chat.postMessage"
+
 func (c *routesChecker) checkReceiverValue(n *yaml.Node, path, key string) {
-	if c.types[n].isSecret && n.Value != "" || hasPassword(n.Value) {
+	if c.types[n].isSecret && n.Value != "" && n.Value != slackBotURL || hasPassword(n.Value) {
 		c.noteSecret(n, path, key)
 	}
 
