@@ -66,7 +66,7 @@ var readDirectly = map[string]string{
 	"diagnose": "cluster format hash duration log web.listen-address " + judged, "top": judged,
 	"explain": "format platform", "export": "format", "remedies test": "cluster from to", "remedies reset": "cluster",
 	"render dashboards": "out", "render alertmanager": "out secrets-dir", "benchmark compare": "allowed allow-differences format",
-	"benchmark disk": "force",
+	"benchmark disk": "force scenario label",
 	// The limits go to the native rules as a whole, and a test of those tries each.
 	"render all": "out secrets-dir quota native-limit.*",
 }
@@ -173,7 +173,7 @@ func usedByBenchmark(t *testing.T, kind string, flags []string) any {
 	}
 	gateway, _ := f.push.gateway(file) // The settings are compared even if they lack a URL.
 	gateway.Naming.LabelsOf = nil      // Functions are never equal.
-	return []any{c, gateway, f.push.delete, f.push.required, f.find, f.format, f.output, f.quiet}
+	return []any{c, gateway, f.push.delete, f.push.required, f.find, f.format, f.output, f.quiet, f.identity, f.labels}
 }
 
 // warningsOf returns the standard error of a command that ends before it does anything.

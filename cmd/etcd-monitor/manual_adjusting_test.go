@@ -57,8 +57,11 @@ func TestManualStagingExampleDoesNotPage(t *testing.T) {
 // renderExample runs render all with the first block of a document that contains the words, and returns the directory.
 func renderExample(t *testing.T, document, words string) string {
 	t.Helper()
-	example := manualBlock(t, document, words)
+	return renderBlock(t, manualBlock(t, document, words))
+}
 
+func renderBlock(t *testing.T, example block) string {
+	t.Helper()
 	file, dir := filepath.Join(t.TempDir(), "monitor.yml"), t.TempDir()
 	write(t, file, example.text)
 	code, _, stderr := runCommand(t, "render", "all", "--config.file="+file, "--quota=8GiB", "--out="+dir)

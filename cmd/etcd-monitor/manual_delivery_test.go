@@ -247,10 +247,15 @@ func TestManualPagesForAWarningByItsSeverity(t *testing.T) {
 // The series have the labels that kube-prometheus-stack gives to node_exporter's targets.
 func TestManualSelectorSuitsKubePrometheusStack(t *testing.T) {
 	suite.Rules(t)
-	dir := renderExample(t, "kubernetes.md", "data_volume")
+
+	// The example has the chart's values, to which the chart adds the cluster's name and namespace.
+	example := manualBlock(t, "kubernetes.md", "data_volume")
+	_, selector, _ := strings.Cut(example.text, "data_volume:")
+	example.text = "prometheus: {keep_labels: [namespace]}\netcd:\n  name: prod\n  labels: {namespace: kube-system}\n  data_volume:" + selector
+	dir := renderBlock(t, example)
 
 	var series strings.Builder
-	for _, volume := range [][2]string{{"10.0.0.1", "/"}, {"10.0.0.1", "/boot"}, {"10.0.0.3", "/"}, {"10.0.0.11", "/"}} {
+	for _, volume := range [][2]string{{"10.0.0.1", "/data"}, {"10.0.0.1", "/boot"}, {"10.0.0.3", "/data"}, {"10.0.0.11", "/data"}} {
 		fmt.Fprintf(&series, `
       - series: node_filesystem_avail_bytes{job="node-exporter", instance="%s:9100", mountpoint=%q, namespace="monitoring",
           container="node-exporter", endpoint="http-metrics", service="stack-prometheus-node-exporter", pod="stack-x", fstype="ext4"}
@@ -266,8 +271,8 @@ tests:
       - expr: count by (cluster, namespace, instance, mountpoint) (ALERTS{kind="data_volume_filling_up", severity="critical", alertstate="firing"})
         eval_time: 5m
         exp_samples:
-          - {labels: '{cluster="prod", namespace="kube-system", instance="10.0.0.1:9100", mountpoint="/"}', value: 1}
-          - {labels: '{cluster="prod", namespace="kube-system", instance="10.0.0.3:9100", mountpoint="/"}', value: 1}
+          - {labels: '{cluster="prod", namespace="kube-system", instance="10.0.0.1:9100", mountpoint="/data"}', value: 1}
+          - {labels: '{cluster="prod", namespace="kube-system", instance="10.0.0.3:9100", mountpoint="/data"}', value: 1}
 `)
 	etcdtest.OK(t, runChecker(t, "promtool", "test", "rules", file))
 }
