@@ -54,6 +54,7 @@ type database struct {
 	size          float64   // bytes
 	firstSize     float64   // bytes at the start of the run
 	quota         float64   // bytes
+	isAssumed     bool      // whether the real quota is unknown
 	includedBytes int64     // acknowledged bytes that are already counted in size
 }
 
@@ -161,7 +162,7 @@ func (b *quotaBudget) update(check sizeCheck, v cluster.Verdict, quotas map[clus
 		appliedIndex := m.Status.Applied.Or(0)
 		b.databases[m.ID] = database{
 			label: m.Label, at: check.at, size: float64(size), firstSize: float64(b.first[m.ID].DBSize.Or(0)), quota: quota.Bytes,
-			includedBytes: max(b.databases[m.ID].includedBytes, b.includedBytes(check.at, appliedIndex)),
+			isAssumed: quota.Source == quotaAssumed, includedBytes: max(b.databases[m.ID].includedBytes, b.includedBytes(check.at, appliedIndex)),
 		}
 	}
 
@@ -246,6 +247,9 @@ func (b *quotaBudget) exhaustedError() error {
 	}
 
 	ceiling, rule := b.ceilingOf(fullestDB)
+	if fullestDB.isAssumed {
+		rule += "; that quota is only etcd's default, so set --db-quota-bytes if it differs"
+	}
 	return fmt.Errorf("with further writes, the database of member %s could reach %s of its quota of %s (its size was %s when checked %s ago); %s",
 		fullestDB.label, formatPercent(100*ceiling/fullestDB.quota), formatMiB(fullestDB.quota),
 		formatMiB(fullestDB.size), display.PreciseSeconds(time.Since(fullestDB.at).Seconds()), rule)

@@ -76,6 +76,21 @@ func (o *observer) quotas(v cluster.Verdict, configured int64) map[cluster.ID]cl
 	return quotas
 }
 
+// quotaAssumed is the source of a quota that neither the member nor the configuration gives.
+const quotaAssumed = "assumed"
+
+// limits returns the quota that the run respects for each responding member. Most clusters have etcd's default, so
+// that stands in for an unknown one.
+func (o *observer) limits(v cluster.Verdict) map[cluster.ID]cluster.Quota {
+	quotas := o.quotas(v, o.c.Cluster.QuotaBytes)
+	for _, m := range v.Members {
+		if _, isKnown := quotas[m.ID]; !isKnown && m.Status != nil {
+			quotas[m.ID] = cluster.Quota{Bytes: cluster.DefaultQuota, Source: quotaAssumed}
+		}
+	}
+	return quotas
+}
+
 // metrics scrapes each member's metrics. Members that do not respond are omitted from the result.
 func (o *observer) metrics(ctx context.Context) map[cluster.ID]cluster.Digest {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
@@ -164,7 +179,7 @@ func (o *observer) endpointFor(index int) (string, error) {
 func (o *observer) poll(ctx context.Context) error {
 	check := o.budget.beginCheck()
 	v := o.scouts.survey(ctx, o.observe(ctx), 1)
-	quotas := o.quotas(v, o.c.Cluster.QuotaBytes)
+	quotas := o.limits(v)
 	o.budget.update(check, v, quotas)
 	if err := o.c.Fuse.check(v, quotas); err != nil {
 		return fuseError{err}

@@ -123,20 +123,20 @@ func (o *observer) checkFuse(ctx context.Context, check sizeCheck, round observe
 		o.awaitQuotas(ctx, v)
 	}
 
-	quotas := o.quotas(v, o.c.Cluster.QuotaBytes)
+	quotas := o.limits(v)
 	if err := o.c.Fuse.check(v, quotas); err != nil {
 		return fmt.Errorf("refusing to start the benchmark: %w", err)
 	}
 
 	o.budget.update(check, v, quotas)
 	if o.c.Fuse.QuotaShare > 0 {
-		o.warnOfUnprotectedMembers(v, quotas)
+		o.warnOfUnprotectedMembers(v)
 	}
 	return nil
 }
 
-// warnOfUnprotectedMembers says which databases the fuse cannot keep below their quota.
-func (o *observer) warnOfUnprotectedMembers(v cluster.Verdict, quotas map[cluster.ID]cluster.Quota) {
+// warnOfUnprotectedMembers says which databases the fuse cannot be sure to keep below their quota.
+func (o *observer) warnOfUnprotectedMembers(v cluster.Verdict) {
 	if len(v.List) == 0 {
 		o.warn("the member list is not available, so the benchmark could fill the database of a member that it does not see; pass the members' own addresses in --endpoints",
 			"members_seen", strconv.Itoa(len(v.Members)))
@@ -145,14 +145,13 @@ func (o *observer) warnOfUnprotectedMembers(v cluster.Verdict, quotas map[cluste
 		o.warn("the database size of some members is unknown, so the benchmark could fill their databases; if they are running, add their addresses to --endpoints",
 			"members", strings.Join(labels, ","))
 	}
-	if labels := membersWithUnknownQuota(v, quotas); len(labels) > 0 {
-		o.warn("the quota of some members is unknown, so the benchmark could fill their databases; set db_quota_bytes (--db-quota-bytes)",
+	if labels := membersWithUnknownQuota(v, o.quotas(v, o.c.Cluster.QuotaBytes)); len(labels) > 0 {
+		o.warn("the quota of some members is unknown, so the benchmark assumes the default of 2 GiB; if it differs, set db_quota_bytes (--db-quota-bytes)",
 			"members", strings.Join(labels, ","))
 	}
 }
 
-// check returns an error if the run must stop to protect the cluster. It skips the quota check for
-// members whose quota is unknown.
+// check returns an error if the run must stop to protect the cluster.
 func (f Fuse) check(v cluster.Verdict, quotas map[cluster.ID]cluster.Quota) error {
 	if split := cluster.DescribeSplit(&v); split != "" { // The cleanup would reach only one part.
 		return errors.New(split)
@@ -176,7 +175,13 @@ func (f Fuse) check(v cluster.Verdict, quotas map[cluster.ID]cluster.Quota) erro
 		if f.QuotaShare <= 0 || quota <= 0 || !known {
 			continue
 		}
-		if used := float64(size) / quota; used > f.QuotaShare {
+
+		switch used := float64(size) / quota; {
+		case used <= f.QuotaShare:
+		case quotas[m.ID].Source == quotaAssumed:
+			return fmt.Errorf("the database of member %s has %s, and its quota is unknown; set db_quota_bytes (--db-quota-bytes)",
+				m.Label, formatMiB(float64(size)))
+		default:
 			actual, limit := display.FormatDistinct(100*used, 100*f.QuotaShare, formatPercent, " %")
 			return fmt.Errorf("the database of member %s has used %s of its quota; the limit is %s (--fuse-quota-share)",
 				m.Label, actual, limit)

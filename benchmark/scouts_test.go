@@ -160,6 +160,29 @@ func TestRunWarnsOfMembersItCannotProtect(t *testing.T) {
 	})
 }
 
+// TestUnknownQuotaIsTakenForTheDefault: etcd 3.5 reports its quota only as a metric, which a proxy may not pass on.
+func TestUnknownQuotaIsTakenForTheDefault(t *testing.T) {
+	onFakes(t, 3, func(t *testing.T, c *fake.Cluster, cfg Config) {
+		cfg.Cluster.Endpoints = []string{startBalancer(t, c.Servers()...)}
+		setSize := func(bytes int64) {
+			for _, s := range c.Servers() {
+				s.SetScript(fake.Script{Status: func(r *pb.StatusResponse) { r.Version, r.DbSize = "3.5.21", bytes }})
+			}
+		}
+
+		setSize(1 << 20)
+		cfg.Ready = after(time.Second, func() { setSize(cluster.DefaultQuota / 10 * 9) })
+		for _, when := range []string{"stopped", "refusing to start"} {
+			if _, err := Run(t.Context(), cfg); err == nil || !strings.Contains(err.Error(), "--db-quota-bytes") || !strings.Contains(err.Error(), when) {
+				t.Errorf("%v, want %q and the flag that lifts the limit", err, when)
+			}
+		}
+
+		cfg.Ready, cfg.Cluster.QuotaBytes = nil, 8<<30
+		mustComplete(t, cfg, Operations{Succeeded: 300})
+	})
+}
+
 // TestEndpointModeNeverChoosesBalancer: no connection through a load balancer is sure to reach the leader or a follower.
 func TestEndpointModeNeverChoosesBalancer(t *testing.T) {
 	for mode, member := range map[string]int{LeaderOnly: 0, Followers: 1} {
