@@ -17,6 +17,9 @@ var bodyKeys = map[string][]string{
 	"email_configs":     {"text", "html"},
 }
 
+// telegramMessage is plain text, which Alertmanager truncates. It replaces a long message with markup by an error.
+const telegramMessage = `{{ template "etcd.title" . }}` + "\n\n" + `{{ template "etcd.chat.text" . }}`
+
 // addressKeys are the settings of the bundled receivers that say who sends and who receives. All others are the message.
 var addressKeys = []string{"channel", "username", "routing_key_file", "to"}
 
@@ -48,6 +51,13 @@ func addMessages(receiver *yaml.Node, messages map[string]*yaml.Node) {
 				addMissing(entry, message)
 				entry.Style = 0 // In flow style, the whole message would be one line.
 			}
+		}
+	}
+
+	for _, entry := range yamlnode.Present(yamlnode.Get(receiver, "telegram_configs")) {
+		if yamlnode.Text(entry, "message") == "" {
+			yamlnode.Set(entry, "message", telegramMessage)
+			yamlnode.Set(entry, "parse_mode", "")
 		}
 	}
 }

@@ -72,6 +72,23 @@ func TestCustomReceiversKeepWhatTheySet(t *testing.T) {
 	}
 }
 
+// TestTelegramGetsPlainMessage: Alertmanager replaces a long message with markup, such as its default one, by an error.
+func TestTelegramGetsPlainMessage(t *testing.T) {
+	const ours = "etcd.chat.text"
+
+	for given, want := range map[string]struct{ message, mode string }{
+		"":                                  {message: ours},
+		", parse_mode: HTML":                {message: ours},
+		", message: Ours, parse_mode: HTML": {message: "Ours", mode: "HTML"},
+	} {
+		routes := "routes: [{receiver: team}]\nreceivers: [{name: team, telegram_configs: [{bot_token_file: /team, chat_id: 1" + given + "}]}]"
+		got := firstEntry(t, renderRoutes(t, noConsole, routes, promql.Site{}).Config, "team", "telegram")
+		if message, _ := got["message"].(string); !strings.Contains(message, want.message) || got["parse_mode"] != want.mode {
+			t.Errorf("with %q, the entry is %v", given, got)
+		}
+	}
+}
+
 func TestMessageDoesNotLeakThroughAnchors(t *testing.T) {
 	d := renderRoutes(t, noConsole, `
 routes: [{receiver: plain}, {receiver: own}]
