@@ -50,6 +50,7 @@ const (
 	codePagesMutedAtTimes        Code = "pages_muted_at_times"
 	codePagesDelayed             Code = "pages_delayed"
 	codePagesGrouped             Code = "pages_grouped"
+	codeTemplatesMissing         Code = "templates_missing"
 	codeTelegramDefaultMessage   Code = "telegram_default_message"
 	codeHelperAlertsSent         Code = "helper_alerts_sent"
 	codeWatchdogLost             Code = "watchdog_lost"

@@ -28,6 +28,7 @@ type routing struct {
 	Route       *route
 	Inhibitions []inhibition `yaml:"inhibit_rules"`
 	Receivers   []map[string]any
+	Templates   []string
 	Times       []namedTimeInterval `yaml:"time_intervals"`
 	MuteTimes   []namedTimeInterval `yaml:"mute_time_intervals"`
 }

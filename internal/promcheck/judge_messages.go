@@ -1,11 +1,37 @@
 package promcheck
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/docs"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
+
+// judgeTemplates reports receivers of bundled alerts that call templates which Alertmanager cannot have. It accepts
+// such a configuration, and fails only when it sends. What its template files define cannot be seen from here.
+func (j *judgement) judgeTemplates() {
+	if len(j.routing.value.Templates) > 0 {
+		return
+	}
+
+	for _, r := range slices.Concat(j.report.Routes, j.report.OtherRoutes) {
+		for _, receiver := range filter(r.Receivers, j.routing.value.needsBundledTemplates) {
+			j.addFinding(Finding{
+				Code: codeTemplatesMissing, Severity: cluster.Critical,
+				Text:   "These receivers use the bundled message, but Alertmanager loads no templates, so they send nothing.",
+				Advice: "Copy `templates` from additions.yml into Alertmanager's configuration, and reload it.",
+			}, sanitize(receiver.Name))
+		}
+	}
+}
+
+// needsBundledTemplates is false for the chart's receivers, which define the templates where they call them.
+func (r routing) needsBundledTemplates(receiver Receiver) bool {
+	settings := fmt.Sprint(r.receiver(receiver.Name))
+	return strings.Contains(settings, `template "etcd.`) && !strings.Contains(settings, `define "etcd.`)
+}
 
 // judgeTelegram reports receivers of bundled alerts that use the default Telegram message. They may get an
 // error instead of a notification if the message is too long.
