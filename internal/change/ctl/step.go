@@ -67,7 +67,7 @@ func (s *stepCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
 	}
 
 	err = runner.Run(ctx, parsed, options)
-	if errors.Is(err, runner.ErrNoAnswer) {
+	if errors.Is(err, runner.ErrNotConfirmed) {
 		err = cli.ExitError(exitNotDone, err)
 	}
 	return cli.UnfinishedError(cli.Interrupted(ctx, err))

@@ -10,8 +10,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// Agreement is the result of [RepairCorrupt]'s comparison, for programs. The last step of a recovery plan reads it;
-// see functions/verify.sh in the platform package, which finds each field by its name alone.
+// Agreement is the result of [RepairCorrupt]'s comparison, for programs. The last step of a recovery plan reads it.
 type Agreement struct {
 	// Data is "same" or "different" for the members in Compared, or "unknown".
 	Data string `json:"data"`

@@ -17,8 +17,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
-// ErrNoAnswer is the failure of a last step that could not read from the cluster, so that the result is unknown.
-var ErrNoAnswer = errors.New("the data could not be read back from here, so the result is NOT CONFIRMED")
+// ErrNotConfirmed is the failure of a last step that could not read from the cluster, or not from all of its members.
+var ErrNotConfirmed = errors.New("the result is NOT CONFIRMED")
 
 // verifyTime is how long the last step waits for etcd: for the kubelet to notice a manifest, and for an election.
 const verifyTime = 30 * time.Second
@@ -115,13 +115,25 @@ func (r *run) connectToAll(flags []string) (*ops.Cluster, ops.Facts, error) {
 	return r.connect(flags)
 }
 
+// awaitMembers is like connectToAll, and also waits for the planned members that start after the quorum has formed.
+func (r *run) awaitMembers(flags []string) (c *ops.Cluster, facts ops.Facts, err error) {
+	r.await(verifyTime, func() bool {
+		if c != nil {
+			c.Close()
+		}
+		c, facts, err = r.connectToAll(flags)
+		return err != nil || !cluster.IsTrue(facts.HasQuorum) || facts.VotersConfirmed.Or(0) >= len(r.Expected.Members)
+	})
+	return c, facts, err
+}
+
 func (r *run) isOnPlannedHost(url string) bool {
 	u, err := host.ParseURL(url)
 	return err == nil && slices.Contains(peerHosts(r.Expected.Members), u.Host)
 }
 
 func (r *run) examine(flags []string) (seen finding) {
-	c, facts, err := r.connectToAll(flags)
+	c, facts, err := r.awaitMembers(flags)
 	if err != nil {
 		return finding{silence: err}
 	}
@@ -204,12 +216,12 @@ func (r *run) doubtAboutID() string {
 	return "the old cluster may have the same token and ID. Repeat this step as root on the host of a member"
 }
 
-// judge compares a cluster with the plan. It fails on evidence that other data is served, and without an answer. It
-// only warns of everything else.
-// A warning still exits with 0, because a late member is no failure, and a platform's own procedure chooses an ID
-// that the plan cannot know.
+// judge compares a cluster with the plan. It fails on evidence that other data is served, and unless all planned
+// members were compared. It only warns of everything else: a platform's own procedure chooses an ID that the plan
+// cannot know, and an alarm or a lock is part of the planned data.
 func judge(want step.Expected, seen finding) (remarks []string, verdict error) {
 	warnings := slices.Clone(seen.Warnings)
+	isComplete := false
 	switch seen.Data {
 	case "same":
 		compared := fmt.Sprint(len(seen.Compared))
@@ -217,7 +229,13 @@ func judge(want step.Expected, seen finding) (remarks []string, verdict error) {
 			compared += fmt.Sprintf(" of %d planned", len(want.Members))
 		}
 		remarks = append(remarks, "The members have the same data. Compared "+compared+" members.")
-		warnings = append(warnings, unmatchedMembers(want.Members, seen.Compared)...)
+
+		missing := missingMembers(want.Members, seen.Compared)
+		warnings = append(warnings, missing...)
+		if len(want.Members) > 0 && len(want.Members)-len(missing) != len(seen.Compared) {
+			warnings = append(warnings, "the cluster has members that are not in the plan.")
+		}
+		isComplete = len(missing) == 0 && len(seen.Compared) >= len(want.Members)
 	case "different":
 	default:
 		warnings = append(warnings, "it is unknown whether all members agree. Repeat this step when all of them respond.")
@@ -235,24 +253,22 @@ func judge(want step.Expected, seen finding) (remarks []string, verdict error) {
 			"and follow it on all machines, with the same file", other)
 	case seen.silence != nil:
 		return remarks, explainSilence(want, seen.silence)
+	case !isComplete:
+		return remarks, fmt.Errorf("the cluster serves reads, but not all planned members were compared, so %w", ErrNotConfirmed)
 	case len(warnings) > 0:
 		return remarks, outcome("The cluster serves reads, but is NOT CONFIRMED AS USABLE. See the warnings above.")
 	}
 	return remarks, outcome("The step has succeeded. The cluster is usable, and has the planned ID, " + want.ClusterID + ".")
 }
 
-// unmatchedMembers returns a warning for each difference between the planned members and those that were compared. A
-// member may have got another name or address, but not both.
-func unmatchedMembers(planned []step.Member, compared []string) (warnings []string) {
+// missingMembers returns a warning for each planned member that was not compared. A member may have got another name
+// or address, but not both.
+func missingMembers(planned []step.Member, compared []string) (warnings []string) {
 	for _, m := range planned {
 		url := cmp.Or(m.PeerURLs...)
 		if !slices.ContainsFunc(compared, func(c string) bool { return strings.HasPrefix(c, m.Name+"=") || strings.HasSuffix(c, "="+url) }) {
 			warnings = append(warnings, "missing from the comparison: "+m.Name+"="+url+". Finish its steps of this plan, or run etcd-monitor diagnose there.")
 		}
-	}
-
-	if len(planned) > 0 && len(planned)-len(warnings) != len(compared) {
-		warnings = append(warnings, "the cluster has members that are not in the plan.")
 	}
 	return warnings
 }
@@ -282,5 +298,7 @@ func explainSilence(want step.Expected, silence error) error {
 	if len(want.Members) > 1 && !cli.IsUsageError(silence) {
 		hint += "\nIf each machine followed a plan of its own, they form no cluster: follow one new plan on all"
 	}
-	return fmt.Errorf("%w: %v\n%s", ErrNoAnswer, silence, hint) //nolint:errorlint // Its own exit code must not replace ours.
+
+	// silence is not wrapped, because its own exit code must not replace ours.
+	return fmt.Errorf("the data could not be read back from here, so %w: %s\n%s", ErrNotConfirmed, silence.Error(), hint)
 }

@@ -10,8 +10,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-func TestLastStepSucceedsOnlyIfTheClusterAnswersWithNoOtherData(t *testing.T) {
+func TestLastStepSucceedsOnlyIfAllMembersAnswerWithNoOtherData(t *testing.T) {
 	const usable, doubtful, other, silent = "is usable", "NOT CONFIRMED AS USABLE", "OTHER DATA", "could not be read back"
+	const incomplete = "not all planned members were compared"
 	compared := func(members ...string) func(*finding) { return func(f *finding) { f.Compared = members } }
 	unknownID := func(e *step.Expected) { e.ClusterID = "" }
 	refused := errors.New("connection refused")
@@ -37,10 +38,11 @@ func TestLastStepSucceedsOnlyIfTheClusterAnswersWithNoOtherData(t *testing.T) {
 		"no answer": {seen: func(f *finding) { *f = finding{silence: refused} }, want: silent, says: "a plan of its own"},
 		"no quorum": {seen: func(f *finding) { f.silence = refused }, want: silent, says: "connection refused"},
 
-		"no comparison":            {seen: func(f *finding) { f.Data, f.ClusterIDs = "unknown", nil }, want: doubtful},
-		"a missing member":         {seen: compared("a=http://a:1"), want: doubtful, says: "missing from the comparison: b="},
+		"no comparison":            {seen: func(f *finding) { f.Data, f.ClusterIDs = "unknown", nil }, want: incomplete},
+		"a missing member":         {seen: compared("a=http://a:1"), want: incomplete, says: "missing from the comparison: b="},
+		"another in its place":     {seen: compared("a=http://a:1", "y=http://y:1"), want: incomplete, says: "not in the plan"},
 		"an extra member":          {seen: compared("a=http://a:1", "b=http://b:1", "y=http://y:1"), want: doubtful, says: "not in the plan"},
-		"one member matches twice": {seen: compared("a=http://b:1"), want: doubtful, says: "Compared 1 of 2"},
+		"one member matches twice": {seen: compared("a=http://b:1"), want: incomplete, says: "Compared 1 of 2"},
 		"an alarm":                 {seen: func(f *finding) { f.Warnings = []string{"no room."} }, want: doubtful, says: "Warning: no room."},
 		"a lock":                   {seen: func(f *finding) { f.doubts = []string{"it is locked."} }, want: doubtful, says: "Warning: it is locked."},
 	} {
@@ -61,7 +63,7 @@ func TestLastStepSucceedsOnlyIfTheClusterAnswersWithNoOtherData(t *testing.T) {
 		_, succeeds := errors.AsType[outcome](verdict)
 		said := fmt.Sprint(remarks, verdict)
 		if !strings.Contains(said, c.want) || !strings.Contains(said, c.says) ||
-			succeeds != (c.want == usable || c.want == doubtful) || errors.Is(verdict, ErrNoAnswer) != (c.want == silent) {
+			succeeds != (c.want == usable || c.want == doubtful) || errors.Is(verdict, ErrNotConfirmed) != (c.want == silent || c.want == incomplete) {
 			t.Errorf("%s: %s", name, said)
 		}
 	}

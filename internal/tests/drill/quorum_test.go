@@ -208,8 +208,8 @@ var quorumDrills = []Drill{{
 		restore(s.Machine(2))
 		s.Eventually("m2 serves", s.Machine(2).Read)
 		last := stepWith(s, plan, "Count the keys")
-		said := m1.Run(last)
-		s.RequireOutput(said, "Compared 2 of 3 planned", "missing from the comparison: m3=", "are blocked", "NOT CONFIRMED AS USABLE")
+		said := m1.RunExpectingFailure(last)
+		s.RequireOutput(said, "Compared 2 of 3 planned", "missing from the comparison: m3=", "are blocked", "NOT CONFIRMED")
 
 		restore(m3)
 		s.Eventually("m3 serves", m3.Read)
