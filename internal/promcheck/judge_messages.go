@@ -9,22 +9,35 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// judgeTemplates reports receivers of bundled alerts that call templates which Alertmanager cannot have. It accepts
-// such a configuration, and fails only when it sends. What its template files define cannot be seen from here.
+// judgeTemplates reports receivers of bundled alerts that call templates which Alertmanager may lack. It accepts such
+// a configuration, and fails only when it sends.
 func (j *judgement) judgeTemplates() {
-	if len(j.routing.value.Templates) > 0 {
+	globs := j.routing.value.Templates
+	if slices.ContainsFunc(globs, isBundledGlob) {
 		return
+	}
+
+	finding := Finding{
+		Code: codeTemplatesMissing, Severity: cluster.Critical,
+		Text:   "These receivers use the bundled message, but Alertmanager loads no templates, so they send nothing.",
+		Advice: "Copy `templates` from additions.yml into Alertmanager's configuration, and reload it.",
+	}
+	if len(globs) > 0 { // What the files define cannot be seen from here.
+		finding.Severity = Info
+		finding.Text = "These receivers send nothing without the bundled templates, and Alertmanager's `templates` does not name their usual place."
+		finding.Advice = "Unless you have copied them elsewhere, add the entry from additions.yml. `etcd-monitor check alertmanager FILE` tells for certain."
 	}
 
 	for _, r := range slices.Concat(j.report.Routes, j.report.OtherRoutes) {
 		for _, receiver := range filter(r.Receivers, j.routing.value.needsBundledTemplates) {
-			j.addFinding(Finding{
-				Code: codeTemplatesMissing, Severity: cluster.Critical,
-				Text:   "These receivers use the bundled message, but Alertmanager loads no templates, so they send nothing.",
-				Advice: "Copy `templates` from additions.yml into Alertmanager's configuration, and reload it.",
-			}, sanitize(receiver.Name))
+			j.addFinding(finding, sanitize(receiver.Name))
 		}
 	}
+}
+
+// isBundledGlob reports whether an entry of `templates` is one that render or the chart writes.
+func isBundledGlob(glob string) bool {
+	return strings.HasSuffix("/"+glob, "/templates/*.tmpl") || glob == "/etc/alertmanager/config/*.tmpl"
 }
 
 // needsBundledTemplates is false for the chart's receivers, which define the templates where they call them.

@@ -2,8 +2,10 @@ package promcheck
 
 import (
 	"fmt"
-	"strings"
 	"testing"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
 func TestDefaultTelegramMessageIsReportedAsInfo(t *testing.T) {
@@ -36,21 +38,26 @@ func TestMessageWithoutItsTemplatesIsReported(t *testing.T) {
 
 	for _, c := range []struct {
 		name, receiver, title, templates string
-		want                             Code
+		want                             cluster.Severity
 	}{
-		{name: "forgotten", receiver: "chat", title: call, templates: "[]", want: codeTemplatesMissing},
-		{name: "loaded", receiver: "chat", title: call, templates: "[/etc/site/*.tmpl]"},
-		{name: "defined in place, as by the chart", receiver: "chat", title: inline, templates: "[]"},
-		{name: "not for our alerts", receiver: "pager", title: call, templates: "[]"},
+		{name: "forgotten", receiver: "chat", title: call, want: cluster.Critical},
+		{name: "only Debian's", receiver: "chat", title: call, templates: "/etc/prometheus/alertmanager_templates/*.tmpl", want: Info},
+		{name: "as rendered", receiver: "chat", title: call, templates: "/other/*.tmpl, /etc/site/alertmanager/templates/*.tmpl"},
+		{name: "as in the chart's Secret", receiver: "chat", title: call, templates: "/etc/alertmanager/config/*.tmpl"},
+		{name: "defined in place, as by the chart", receiver: "chat", title: inline},
+		{name: "not for our alerts", receiver: "pager", title: call},
 	} {
 		f := healthyFacts(t)
 		f.route("{receiver: " + c.receiver + ", routes: [{receiver: nobody, matchers: [severity=none]}]}")
-		text := fmt.Sprintf("{templates: %s, receivers: [{name: pager, slack_configs: [{}]}, {name: chat, email_configs: [{headers: {Subject: %q}}]}]}",
+		text := fmt.Sprintf("{templates: [%s], receivers: [{name: pager, slack_configs: [{}]}, {name: chat, email_configs: [{headers: {Subject: %q}}]}]}",
 			c.templates, c.title)
 		f.routing.err = parseYAML(text, &f.routing.value)
 
-		if r := judge(f, nil); !strings.Contains(codes(r), string(c.want)) || c.want == "" && codes(r) != "" {
-			t.Errorf("%s: got %v, want %q", c.name, r.Findings, c.want)
+		r := judge(f, nil)
+
+		found := lists.First(r.Findings, func(f Finding) bool { return f.Code == codeTemplatesMissing })
+		if found.Severity != c.want {
+			t.Errorf("%s: got %v, want the severity %q", c.name, r.Findings, c.want)
 		}
 	}
 }
