@@ -122,7 +122,8 @@ func (r *run) awaitMembers(flags []string) (c *ops.Cluster, facts ops.Facts, err
 			c.Close()
 		}
 		c, facts, err = r.connectToAll(flags)
-		return err != nil || !cluster.IsTrue(facts.HasQuorum) || facts.VotersConfirmed.Or(0) >= len(r.Expected.Members)
+		canWaitingHelp := err == nil && cluster.IsTrue(facts.HasQuorum) && len(facts.List) > 0 // A proxy hides the list.
+		return !canWaitingHelp || facts.VotersConfirmed.Or(0) >= len(r.Expected.Members)
 	})
 	return c, facts, err
 }
@@ -238,7 +239,8 @@ func judge(want step.Expected, seen finding) (remarks []string, verdict error) {
 		isComplete = len(missing) == 0 && len(seen.Compared) >= len(want.Members)
 	case "different":
 	default:
-		warnings = append(warnings, "it is unknown whether all members agree. Repeat this step when all of them respond.")
+		warnings = append(warnings, "it is unknown whether all members agree. Repeat this step when all of them respond, "+
+			"without a gRPC proxy in between, and with the root role if etcd needs a login.")
 	}
 
 	warnings = append(warnings, seen.doubts...)
@@ -267,7 +269,8 @@ func missingMembers(planned []step.Member, compared []string) (warnings []string
 	for _, m := range planned {
 		url := cmp.Or(m.PeerURLs...)
 		if !slices.ContainsFunc(compared, func(c string) bool { return strings.HasPrefix(c, m.Name+"=") || strings.HasSuffix(c, "="+url) }) {
-			warnings = append(warnings, "missing from the comparison: "+m.Name+"="+url+". Finish its steps of this plan, or run etcd-monitor diagnose there.")
+			warnings = append(warnings, "missing from the comparison: "+m.Name+"="+url+". "+
+				"Finish its steps of this plan, or run etcd-monitor diagnose there. If it has lost its data, use ctl member replace.")
 		}
 	}
 	return warnings
