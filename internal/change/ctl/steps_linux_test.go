@@ -73,10 +73,14 @@ func TestLastStepLogsInOnlyOnPlannedHosts(t *testing.T) {
 			Do: step.Verify, Ctl: "etcd-monitor ctl --user=root --endpoints=" + given.ClientURL(),
 			Expected: step.Expected{Members: []step.Member{{Name: other.Name(), PeerURLs: []string{peerURL}}}},
 		}.Call()
+		wantCode := exitNotDone // The other member's data cannot be compared.
+		if isPlanned {
+			wantCode = 0
+		}
 
 		before := logins()
 		code, out, errs := runArgs(t, "step", call[strings.Index(call, "{"):len(call)-1])
-		if code != 0 || !strings.Contains(out, given.ClientURL()) || strings.Contains(errs, "not all members respond") ||
+		if code != wantCode || !strings.Contains(out, given.ClientURL()) || strings.Contains(errs, "not all members respond") ||
 			strings.Contains(out, other.ClientURL()) != isPlanned || (logins() > before) != isPlanned {
 			t.Errorf("%s: exit code %d, %v logins:\n%s%s", peerURL, code, logins()-before, out, errs)
 		}
