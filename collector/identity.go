@@ -70,9 +70,17 @@ func (v vantage) identityOf(view *fleet.View, seen cluster.Membership) string {
 	isIDKnown := id != 0 && len(peerURLs) > 0
 	isIDShared := !isIDKnown || cluster.AllLocal(peerURLs) // etcd derives it from the peer URLs.
 
+	// Sites that are built from one template have the same peer URLs too, but each has its own CA.
+	var authorities []string
+	if !isNameChosen {
+		authorities = authoritiesOf(view)
+	}
+
 	switch {
 	case !isIDShared && id == defaultClusterID:
-		return digestOf(id, peerURLs)
+		return digestOf(id, peerURLs, authorities)
+	case !isIDShared && len(authorities) > 0:
+		return digestOf(id, authorities)
 	case !isIDShared:
 		return id.String()
 	case !isNameChosen && v.group == "":
@@ -90,14 +98,21 @@ func (v vantage) groupIdentity(view *fleet.View) string {
 	if v.group == "" {
 		return ""
 	}
+	return digestOf(v.group, view.Configured, authoritiesOf(view))
+}
+
+// authoritiesOf identifies the CAs that the exporter trusts. It leaves out the exporter's own certificate, which
+// differs between nodes, and which is in the same file on RKE2.
+func authoritiesOf(view *fleet.View) []string {
+	own := lists.First(view.Certificates, func(c cluster.Certificate) bool { return c.CommonName != "" })
 
 	var authorities []string
 	for _, c := range view.Certificates {
-		if c.Kind == "ca" {
+		if c.Kind == "ca" && (c.Subject != own.Subject || c.KeyID != own.KeyID) {
 			authorities = append(authorities, fmt.Sprint(c.KeyID, c.NotAfter.Unix()))
 		}
 	}
-	return digestOf(v.group, view.Configured, authorities)
+	return authorities
 }
 
 // machinesOf returns the hosts that the endpoints lead to, without duplicates.

@@ -13,13 +13,19 @@ type watcher struct {
 	name, group, host, endpoint string
 	id, replaced                cluster.ID
 	peerURL, clientURL, ca      string
+	isOwnCertificateTrusted     bool
 }
 
 // identities returns the exporter's own identity, or "", and all that it exports.
 func (w watcher) identities() (own string, all []string) {
 	list := []cluster.ListedMember{{ID: 1, PeerURLs: []string{w.peerURL}, ClientURLs: []string{w.clientURL}}}
 	view := fleet.View{Verdict: cluster.Verdict{Cluster: w.name}, Configured: []string{w.endpoint}}
-	view.Certificates = []cluster.Certificate{{Kind: "ca", KeyID: w.ca}}
+	client := cluster.Certificate{Kind: "client", Subject: "CN=client", CommonName: "client", KeyID: w.host}
+	view.Certificates = []cluster.Certificate{client, {Kind: "ca", Subject: "CN=ca", KeyID: w.ca}}
+	if w.isOwnCertificateTrusted {
+		client.Kind, client.CommonName = "ca", ""
+		view.Certificates = append(view.Certificates, client)
+	}
 	if w.id != 0 {
 		view.Track.Seen, view.Track.Replaced = cluster.Membership{Main: w.id, List: list}, cluster.Membership{Main: w.replaced, List: list}
 	}
@@ -44,6 +50,8 @@ func TestOnlyAnExporterOfTheSameClusterContradictsAnother(t *testing.T) {
 	booting := func(w *watcher) { w.id = 0 }
 	otherID := func(w *watcher) { w.id = 0xb }
 	sameHost := func(w *watcher) { w.host = "first" }
+	otherCA := func(w *watcher) { w.ca = "other" }
+	asOnRKE2 := func(w *watcher) { w.isOwnCertificateTrusted = true }
 	remote := func(w *watcher) { w.endpoint = "http://192.0.2.1:2379" }
 
 	// The first exporter works. The second is on another host, and sees an outage.
@@ -54,13 +62,17 @@ func TestOnlyAnExporterOfTheSameClusterContradictsAnother(t *testing.T) {
 		"one cluster":                    {contradicts: true},
 		"two clusters":                   {second: []change{otherID}},
 		"two clusters with a name":       {both: []change{named, grouped}, second: []change{otherID}},
+		"two sites from one template":    {both: []change{grouped}, second: []change{otherCA}},
+		"two CA files, with a name":      {both: []change{named}, second: []change{otherCA}, contradicts: true},
+		"one cluster, on RKE2":           {both: []change{grouped, asOnRKE2}, contradicts: true},
+		"no ID, on RKE2":                 {both: []change{grouped, asOnRKE2}, second: []change{booting}, contradicts: true},
 		"after a restore":                {first: []change{otherID, func(w *watcher) { w.replaced = 0xa }}, contradicts: true},
 		"no ID":                          {second: []change{booting}},
 		"no ID, with a name":             {both: []change{named}, second: []change{booting}, contradicts: true},
 		"no ID, with the chart's name":   {both: []change{func(w *watcher) { w.name = "default-events" }}, second: []change{booting}},
 		"no ID, in one release":          {both: []change{grouped}, second: []change{booting}, contradicts: true},
 		"no ID, in another release":      {first: []change{grouped}, second: []change{booting, func(w *watcher) { w.group = "shop/etcd" }}},
-		"no ID, at another site":         {both: []change{grouped}, second: []change{booting, func(w *watcher) { w.ca = "other" }}},
+		"no ID, at another site":         {both: []change{grouped}, second: []change{booting, otherCA}},
 		"no ID, for other endpoints":     {both: []change{grouped}, second: []change{booting, remote}},
 		"twins":                          {both: []change{onLoopback}},
 		"twins with a name":              {both: []change{onLoopback, named}},
