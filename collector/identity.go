@@ -101,18 +101,14 @@ func (v vantage) groupIdentity(view *fleet.View) string {
 	return digestOf(v.group, view.Configured, authoritiesOf(view))
 }
 
-// authoritiesOf identifies the CAs that the exporter trusts. It leaves out the exporter's own certificate, which
-// differs between nodes, and which is in the same file on RKE2.
+// authoritiesOf identifies the CAs that the exporter trusts. Beside a real CA, it leaves out leaf certificates: on
+// RKE2, the file also holds the node's own.
 func authoritiesOf(view *fleet.View) []string {
-	own := lists.First(view.Certificates, func(c cluster.Certificate) bool { return c.CommonName != "" })
-
-	var authorities []string
-	for _, c := range view.Certificates {
-		if c.Kind == "ca" && (c.Subject != own.Subject || c.KeyID != own.KeyID) {
-			authorities = append(authorities, fmt.Sprint(c.KeyID, c.NotAfter.Unix()))
-		}
+	trusted := lists.Filter(view.Certificates, func(c cluster.Certificate) bool { return c.Kind == "ca" })
+	if signers := lists.Filter(trusted, func(c cluster.Certificate) bool { return c.IsCA }); len(signers) > 0 {
+		trusted = signers
 	}
-	return authorities
+	return lists.Map(trusted, func(c cluster.Certificate) string { return fmt.Sprint(c.KeyID, c.NotAfter.Unix()) })
 }
 
 // machinesOf returns the hosts that the endpoints lead to, without duplicates.

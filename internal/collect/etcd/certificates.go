@@ -165,7 +165,7 @@ func (d *Dialer) PeerCertificateFailures() map[string]cluster.Failure {
 
 func certificateOf(x *x509.Certificate, c cluster.Certificate) cluster.Certificate {
 	c.Subject, c.NotAfter = cluster.SafeLabel(x.Subject.String()), x.NotAfter
-	c.KeyID = shortKeyID(x.SubjectKeyId)
+	c.KeyID, c.IsCA = shortKeyID(x.SubjectKeyId), x.IsCA
 	return c
 }
 

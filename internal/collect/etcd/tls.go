@@ -43,6 +43,8 @@ func newTrust(files config.TLS, log *slog.Logger) (*trust, error) {
 	if _, err := t.currentPair(); err != nil {
 		return nil, err
 	}
+
+	t.certificates.files = t.fileCertificates(nil) // Even the first scrape tells clusters apart by their CAs.
 	return t, nil
 }
 
