@@ -97,7 +97,7 @@ func (r *Reader) Follow(targets []Target, members []cluster.ID) {
 		if s == nil {
 			s = r.newSource(t)
 		}
-		s.control, s.conn = t.Control, t.Conn
+		s.control, s.conn, s.isGuess = t.Control, t.Conn, t.IsGuess
 		r.locate(s)
 		next[p] = s
 		present[s.member()] = true
@@ -116,7 +116,8 @@ func (r *Reader) Follow(targets []Target, members []cluster.ID) {
 // Members returns the latest metrics of each member, ordered by ID, and of each target whose
 // member is unknown. If several targets lead to the same member, the newest digest counts:
 // alternating between them, counters would seem to go backwards. A URL that never worked is
-// left out if another one on the same host does: some distributions moved the port.
+// left out if another one on the same host does: some distributions moved the port. So is a guess that
+// never worked.
 func (r *Reader) Members() []Metrics {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -129,7 +130,8 @@ func (r *Reader) Members() []Metrics {
 	}
 	for _, s := range r.sources {
 		unused := s.behind.Kind == cluster.UnknownDestination && works[hostOf(s.url)]
-		if s.latest.URL != "" && !unused {
+		isWrongGuess := s.isGuess && s.latest.Digest.At.IsZero()
+		if s.latest.URL != "" && !unused && !isWrongGuess {
 			out = append(out, s.latest)
 		}
 	}

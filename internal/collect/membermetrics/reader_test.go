@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"slices"
 	"strings"
@@ -76,6 +77,19 @@ func TestOneWorkingMetricsURLPerHostIsEnough(t *testing.T) {
 			if got := r.Members(); len(got) != 1 || got[0].Member != tt.member || (got[0].Failure == nil) != (tt.member != 0) {
 				t.Errorf("%d URLs: %+v", len(tt.urls), got)
 			}
+		}
+	})
+}
+
+// TestSilentAddressHasNoFailingMetrics: behind NAT, a healthy member may advertise an address that swallows everything.
+func TestSilentAddressHasNoFailingMetrics(t *testing.T) {
+	simulated.Run(t, func(t *testing.T) {
+		w := monitor(t, []string{fake.StartTCPServer(t, func(c net.Conn) { _, _ = io.Copy(io.Discard, c) })})
+		w.observe(t)
+		w.Refresh(t.Context(), Want{})
+
+		if blocked, got := w.client.Blocked(), w.Members(); len(blocked) != 1 || len(got) != 0 {
+			t.Errorf("%d endpoints are blocked, with the metrics %+v, want one without any", len(blocked), got)
 		}
 	})
 }

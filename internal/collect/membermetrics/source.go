@@ -51,6 +51,7 @@ type source struct {
 	mayChangeHands bool // members have restarted since the last sighting
 	control        etcd.Control
 	conn           *etcd.Conn // see Target
+	isGuess        bool       // see Target
 	separateConn   bool       // the metrics are not served over conn
 	latest         Metrics    // zero before the first attempt to read a digest
 	wanted         time.Time  // when the digest in latest was asked for, which is before its request had a slot

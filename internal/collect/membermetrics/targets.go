@@ -22,6 +22,8 @@ type Target struct {
 	// Control can reject an address before a connection is made, like the field of net.Dialer; nil
 	// accepts all.
 	Control etcd.Control
+	// IsGuess is true if no member has responded at the address, so that nothing says that it serves metrics.
+	IsGuess bool
 }
 
 // Targets returns the configured metrics URLs of the cluster or, if there are none, the
@@ -44,6 +46,7 @@ func (r *Reader) FollowMembers(c config.Cluster, o *observe.Observer) {
 	defer r.following.Unlock()
 
 	endpoints := o.Members()
+	responders := len(endpoints)
 	for _, blocked := range o.Blocked() {
 		isFollowed := func(e observe.MemberEndpoint) bool {
 			return e.URL == blocked.URL || e.Member == blocked.Member && e.Member != 0
@@ -52,5 +55,10 @@ func (r *Reader) FollowMembers(c config.Cluster, o *observe.Observer) {
 			endpoints = append(endpoints, blocked)
 		}
 	}
-	r.Follow(Targets(c, endpoints, o.Dialer()), o.MemberIDs())
+
+	targets := Targets(c, endpoints, o.Dialer())
+	for i := range targets {
+		targets[i].IsGuess = len(c.MetricsURLs) == 0 && i >= responders
+	}
+	r.Follow(targets, o.MemberIDs())
 }
