@@ -105,7 +105,7 @@ func (v vantage) groupIdentity(view *fleet.View) string {
 // RKE2, the file also holds the node's own.
 func authoritiesOf(view *fleet.View) []string {
 	trusted := lists.Filter(view.Certificates, func(c cluster.Certificate) bool { return c.Kind == "ca" })
-	if signers := lists.Filter(trusted, func(c cluster.Certificate) bool { return c.IsCA }); len(signers) > 0 {
+	if signers := lists.Filter(trusted, func(c cluster.Certificate) bool { return !c.IsLeaf }); len(signers) > 0 {
 		trusted = signers
 	}
 	return lists.Map(trusted, func(c cluster.Certificate) string { return fmt.Sprint(c.KeyID, c.NotAfter.Unix()) })

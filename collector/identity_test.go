@@ -13,7 +13,7 @@ type watcher struct {
 	name, group, host, endpoint string
 	id, replaced                cluster.ID
 	peerURL, clientURL, ca      string
-	isSelfSigned                bool
+	isLeafPinned                bool
 	isOwnCertificateTrusted     bool
 }
 
@@ -21,9 +21,9 @@ type watcher struct {
 func (w watcher) identities() (own string, all []string) {
 	list := []cluster.ListedMember{{ID: 1, PeerURLs: []string{w.peerURL}, ClientURLs: []string{w.clientURL}}}
 	view := fleet.View{Verdict: cluster.Verdict{Cluster: w.name}, Configured: []string{w.endpoint}}
-	view.Certificates = []cluster.Certificate{{Kind: "ca", KeyID: w.ca, IsCA: !w.isSelfSigned}}
+	view.Certificates = []cluster.Certificate{{Kind: "ca", KeyID: w.ca, IsLeaf: w.isLeafPinned}}
 	if w.isOwnCertificateTrusted {
-		view.Certificates = append(view.Certificates, cluster.Certificate{Kind: "ca", KeyID: w.host})
+		view.Certificates = append(view.Certificates, cluster.Certificate{Kind: "ca", KeyID: w.host, IsLeaf: true})
 	}
 	if w.id != 0 {
 		view.Track.Seen, view.Track.Replaced = cluster.Membership{Main: w.id, List: list}, cluster.Membership{Main: w.replaced, List: list}
@@ -62,7 +62,7 @@ func TestOnlyAnExporterOfTheSameClusterContradictsAnother(t *testing.T) {
 		"two clusters":                   {second: []change{otherID}},
 		"two clusters with a name":       {both: []change{named, grouped}, second: []change{otherID}},
 		"two sites from one template":    {both: []change{grouped}, second: []change{otherCA}},
-		"two sites without a real CA":    {both: []change{func(w *watcher) { w.isSelfSigned = true }}, second: []change{otherCA}},
+		"two sites without a real CA":    {both: []change{func(w *watcher) { w.isLeafPinned = true }}, second: []change{otherCA}},
 		"two CA files, with a name":      {both: []change{named}, second: []change{otherCA}, contradicts: true},
 		"one cluster, on RKE2":           {both: []change{grouped, asOnRKE2}, contradicts: true},
 		"no ID, on RKE2":                 {both: []change{grouped, asOnRKE2}, second: []change{booting}, contradicts: true},

@@ -12,8 +12,8 @@ type Certificate struct {
 	NotAfter time.Time
 	// KeyID holds the first bytes of the key ID in hexadecimal. It may be empty.
 	KeyID string
-	// IsCA is false for a leaf certificate, which a CA file may hold too.
-	IsCA bool
+	// IsLeaf is true unless the certificate is a CA or has issued itself. A CA file may hold leaves too, as on RKE2.
+	IsLeaf bool
 	// CommonName is set only for our client certificate. Without a password, etcd takes it as the user name.
 	CommonName string
 

@@ -18,7 +18,7 @@ func relevantCertificates(certificates []cluster.Certificate, now time.Time) []c
 	for _, c := range certificates {
 		if c.Kind == "ca" {
 			caCount[c.File]++
-			if c.NotAfter.After(now) {
+			if !c.IsLeaf && c.NotAfter.After(now) {
 				validCACount[c.File]++
 			}
 		}

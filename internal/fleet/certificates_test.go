@@ -34,3 +34,16 @@ func TestRelevantCertificatesOmitUnneededCAs(t *testing.T) {
 		t.Errorf("relevant certificates %q, want %q", got, want)
 	}
 }
+
+// TestLeafDoesNotSucceedAnExpiredCA: on RKE2, the CA file also holds the node's own certificate.
+func TestLeafDoesNotSucceedAnExpiredCA(t *testing.T) {
+	now := time.Now()
+	certificates := []cluster.Certificate{
+		{Kind: "ca", File: "client.crt", Subject: "CA", NotAfter: now.Add(-time.Hour)},
+		{Kind: "ca", File: "client.crt", Subject: "node", NotAfter: now.Add(time.Hour), IsLeaf: true},
+	}
+
+	if got := relevantCertificates(certificates, now); got[0].Subject != "CA" {
+		t.Errorf("relevant certificates %+v, want the expired CA among them", got)
+	}
+}

@@ -165,7 +165,7 @@ func (d *Dialer) PeerCertificateFailures() map[string]cluster.Failure {
 
 func certificateOf(x *x509.Certificate, c cluster.Certificate) cluster.Certificate {
 	c.Subject, c.NotAfter = cluster.SafeLabel(x.Subject.String()), x.NotAfter
-	c.KeyID, c.IsCA = shortKeyID(x.SubjectKeyId), x.IsCA
+	c.KeyID, c.IsLeaf = shortKeyID(x.SubjectKeyId), !x.IsCA && !bytes.Equal(x.RawIssuer, x.RawSubject)
 	return c
 }
 

@@ -20,7 +20,7 @@ func TestPresentedAndLocalCertificatesAreListed(t *testing.T) {
 	e := etcdtest.New(t, etcdtest.Options{Members: 1, TLS: etcdtest.TLS{Client: true, ClientAuth: true, Peer: true, ServerNotAfter: end}})
 	own := config.TLS{CAFile: e.CA().File, CertFile: e.ClientCert().CertFile, KeyFile: e.ClientCert().KeyFile}
 	c := newObserver(t, e.Endpoints(), files(own))
-	if first := c.Certificates(); len(first) != 2 || !first[0].IsCA || first[1].IsCA { // The first scrape's identity needs them.
+	if first := c.Certificates(); len(first) != 2 || first[0].IsLeaf || !first[1].IsLeaf { // The first scrape's identity needs them.
 		t.Errorf("before the first round: %+v, want the CA and the client's certificate", first)
 	}
 	expect{"quorum": true}.check(t, "mTLS", judge(t, c))
