@@ -47,8 +47,6 @@ func runEtcdutl() {
 // prove that the printed commands are quoted, name the right machine and survive a restart.
 const systemctl = `#!/usr/bin/env bash
 case $1 in
-set-environment) echo "$2" > manager.env ;;
-unset-environment) rm manager.env ;;
 stop)
 	touch stopped
 	[[ -e pid ]] || exit 0
@@ -57,7 +55,7 @@ stop)
 start)
 	rm -f stopped
 	for _ in {1..20}; do
-		env $(cat unit.env manager.env 2> /dev/null) timeout 300 "$ETCD" --data-dir 'data of etcd' &
+		env $(cat unit.env) timeout 300 "$ETCD" --data-dir 'data of etcd' &
 		echo $! > pid
 		wait $!
 		[[ -e stopped ]] && break
@@ -83,7 +81,7 @@ func newSite(t *testing.T, etcd string) *site {
 	etcdtest.OK(t, err)
 	etcdtest.OK(t, errors.Join(
 		os.WriteFile(filepath.Join(bin, "systemctl"), []byte(systemctl), 0o700),
-		os.Symlink(self, filepath.Join(bin, "etcd-monitor")), os.Symlink(self, filepath.Join(bin, "etcdutl")),
+		os.Symlink(self, filepath.Join(bin, "etcd-monitor")),
 	))
 	s.env = append(os.Environ(), "RUN_AS_PROGRAM=1", "ETCD_MONITOR_PLATFORM=systemd", "ETCD="+etcd, "PATH="+bin+string(os.PathListSeparator)+os.Getenv("PATH"))
 	var peers [3]string
@@ -228,8 +226,7 @@ func TestRecoverQuorumFromSurvivingMember(t *testing.T) {
 	s.check(revision)
 }
 
-// The log of a member that has crashed does not record its last entry as committed, and etcd 3.4 drops
-// that entry if it is forced to form a new cluster. A member that is stopped in order has no such gap.
+// The log of a member that has crashed does not record its last entry as committed. etcd 3.4 comes without etcdutl.
 func TestRecoverQuorumFromCrashedOrRunningMember(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
@@ -245,12 +242,11 @@ func TestRecoverQuorumFromCrashedOrRunningMember(t *testing.T) {
 			if crashed {
 				s.crash(0)
 				repair += " --data-dir='data of etcd'"
-				revision += 1_000_000_000 // The steps restore its database.
 			}
 			s.crash(1, 2)
 
 			s.recoverFromFirst(s.run(0, repair))
-			s.check(revision)
+			s.check(revision + 1_000_000_000)
 		})
 	}
 }
@@ -279,11 +275,11 @@ func (s *site) recoverFromFirst(printed string) {
 	}
 }
 
-// kubeadm checks that the survivor's step forces a new cluster through the manifest of a static pod.
+// kubeadm checks that the survivor's step stops and starts etcd through the manifest of a static pod.
 func (s *site) kubeadm(printed string) {
 	s.t.Helper()
 	found := lists.First(steptest.In(s.t, printed), func(planned step.Step) bool { return planned.Do == step.Found })
-	if found.Survivor.Method != step.ForceNewCluster || found.Site.Manifest != "/etc/kubernetes/manifests/etcd.yaml" {
+	if found.Site.Manifest != "/etc/kubernetes/manifests/etcd.yaml" {
 		s.t.Errorf("for kubeadm:\n%s", printed)
 	}
 }
@@ -298,7 +294,7 @@ func (s *site) add(machine int, command string) {
 	}
 	s.unit(machine, settings...)
 	s.run(0, command+` --yes > added & until grep -q 'waiting for you' added; do kill -0 $! && sleep .1 || break; done
-		(cd '`+s.machine(machine)+`' && systemctl start --no-block etcd); wait $!`)
+		(cd '`+s.machine(machine)+`' && rm 'data of etcd/member' && systemctl start --no-block etcd); wait $!`)
 }
 
 // The same from each kind of backup, if no member has its data.

@@ -66,7 +66,8 @@ func Settings(s Site, settings ...string) string {
 // to the cluster.
 func RejoinInstructions(s Site) string {
 	if s.Name.platform().Manifest == "" {
-		return "start the member on its old machine or a new one, with the settings that the command prints."
+		return "start the member on its old machine or a new one, with the settings that the command prints. " +
+			"If its data directory has a file named member, remove that first."
 	}
 
 	text := "put the settings that it prints into " + Parked + "/" + path.Base(s.manifest()) + " on the member's machine, " +

@@ -61,6 +61,9 @@ func InVolume(s Site) bool { return s.DataDir == "" && (s.Name == Pod || s.Name 
 // Manages reports whether the platform adds members, writes their settings and issues their certificates.
 func Manages(s Site) bool { return s.Name.platform().Replace.text != "" }
 
+// IsStaticPod reports whether a manifest starts the member.
+func IsStaticPod(s Site) bool { return s.Name.platform().Manifest != "" }
+
 // Configure returns a sentence that tells the user where to set etcd's flags, or "" if that is unknown.
 func (s Site) Configure() string {
 	if s.ConfigFile != "" {

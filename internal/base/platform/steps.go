@@ -37,14 +37,6 @@ func (s Site) StopByHand() string { return instructionIn(s.Name.platform().Stop)
 // StartByHand returns how the operator starts the member, or "" if a step can do it.
 func (s Site) StartByHand() string { return instructionIn(s.Name.platform().Start) }
 
-// ForceByHand returns how the operator starts the member with --force-new-cluster, or "" if a step can do it.
-func (s Site) ForceByHand() string {
-	if s.unit() != "" || IsStaticPod(s) {
-		return ""
-	}
-	return "Start etcd with --force-new-cluster, for one start only: set " + Settings(s, "force-new-cluster=true") + ", and remove it afterwards."
-}
-
 func instructionIn(commands []string) string {
 	return strings.TrimPrefix(lists.First(commands, display.IsInstruction), "# ")
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // Format is the version of a step's data. It rises if an earlier binary would misread the data.
-const Format = 1
+const Format = 2
 
 const (
 	program = "etcd-monitor"
@@ -77,10 +77,10 @@ func Parse(data string) (Step, error) {
 	var s versioned
 	err := json.Unmarshal([]byte(data), &s, json.RejectUnknownMembers(true), json.WithUnmarshalers(json.UnmarshalFromFunc(readRawName)))
 	switch {
+	case s.Format != Format && (err == nil || s.Format != 0): // The format comes first, so it is read before any unknown field.
+		return Step{}, fmt.Errorf("the step has format %d, but this etcd-monitor reads format %d: use the version that printed it", s.Format, Format)
 	case err != nil:
 		return Step{}, fmt.Errorf("the step is incomplete, or needs the version of etcd-monitor that printed it: %w", err)
-	case s.Format != Format:
-		return Step{}, fmt.Errorf("the step has format %d, but this etcd-monitor reads format %d: use the version that printed it", s.Format, Format)
 	}
 	return s.Step, nil
 }

@@ -21,13 +21,13 @@ func stepWith(name string) Step {
 
 func TestParseRefusesWhatItMightMisread(t *testing.T) {
 	for data, want := range map[string]string{
-		`{"format":1,"do":"stop","guard":true}`:          "needs the version",
-		`{"format":1,"do":"stop","site":{"guard":true}}`: "needs the version",
-		`{"format":1,"do":"stop","do":"start"}`:          "needs the version",
-		`{"format":1,"do":"stop"`:                        "incomplete",
-		`{"format":1,"member":{"ids":["x"]}}`:            "incomplete",
-		`{"format":2,"do":"stop"}`:                       "has format 2",
-		`{"do":"stop"}`:                                  "has format 0",
+		`{"format":2,"do":"stop","guard":true}`:                  "needs the version",
+		`{"format":2,"do":"stop","site":{"guard":true}}`:         "needs the version",
+		`{"format":2,"do":"stop","do":"start"}`:                  "needs the version",
+		`{"format":2,"do":"stop"`:                                "incomplete",
+		`{"format":2,"member":{"ids":["x"]}}`:                    "incomplete",
+		`{"format":1,"survivor":{"method":"start"},"do":"stop"}`: "has format 1",
+		`{"do":"stop"}`: "has format 0",
 	} {
 		if s, err := Parse(data); err == nil || !strings.Contains(err.Error(), want) || s.Do != "" {
 			t.Errorf("%s: %+v, %v", data, s, err)
@@ -37,7 +37,7 @@ func TestParseRefusesWhatItMightMisread(t *testing.T) {
 
 func TestOnlyCallsDependOnTheCommandBefore(t *testing.T) {
 	for command, want := range map[string]string{
-		Step{Do: Stop, File: "ctl step "}.Call(): `etcd-monitor ctl step --after=$? '{"format":1,"do":"stop","file":"ctl step "}'`,
+		Step{Do: Stop, File: "ctl step "}.Call(): `etcd-monitor ctl step --after=$? '{"format":2,"do":"stop","file":"ctl step "}'`,
 		"echo etcd-monitor ctl step x":           "echo etcd-monitor ctl step x",
 	} {
 		if got := AfterSuccess(command); got != want {

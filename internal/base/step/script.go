@@ -97,7 +97,7 @@ for binary in "$beside" etcd-monitor /usr/local/bin/etcd-monitor; do
   "$binary" ctl step --reads=%[3]d </dev/null >/dev/null 2>&1 &&
     exec "$binary" ctl step --script="$0" %[4]s "$@"
 done
-printf '%%s\n' "This step needs etcd-monitor 1.9.0 or later, for this machine's system and processor. Nothing was changed." \
+printf '%%s\n' "This step needs the version of etcd-monitor that wrote it, for this machine's system and processor. Nothing was changed." \
   "Copy that binary to ${here}etcd-monitor or /usr/local/bin/etcd-monitor, make it executable, and repeat the step." >&2
 exit 1
 }

@@ -23,11 +23,9 @@ const (
 
 // The actions of a recovery from a survivor.
 const (
-	CheckEtcdutl  Action = "check-etcdutl"
-	Empty         Action = "empty"          // stops etcd, and moves its data aside
-	Found         Action = "found"          // makes the survivor a cluster of one
-	RemoveLearner Action = "remove-learner" // removes Member, if the list still has it
-	Join          Action = "join"           // runs Commands, unless Member has joined the new cluster
+	Empty Action = "empty" // stops etcd, and moves its data aside
+	Found Action = "found" // restores the survivor's data as a cluster of one
+	Join  Action = "join"  // runs Commands, unless Member has joined the new cluster
 )
 
 // The actions of the platforms' own procedures.
@@ -183,7 +181,7 @@ type Backup struct {
 	Live   bool   `json:"live,omitzero"`   // It is in a data directory, so etcd may modify it.
 }
 
-// Restore holds the arguments of etcdutl that are the same for all members.
+// Restore holds the arguments of a restore that are the same for all members.
 type Restore struct {
 	InitialCluster string `json:"initial_cluster,omitzero"`
 	Token          string `json:"token,omitzero"`
@@ -191,26 +189,13 @@ type Restore struct {
 	// Bump is added to the revision. If the plan could not read that, RaiseTo is the revision to reach instead.
 	Bump    int64 `json:"bump,omitzero"`
 	RaiseTo int64 `json:"raise_to,omitzero"`
-	// WithoutBump is the command that prints a plan with neither, for an etcdutl that is too old.
-	WithoutBump string `json:"without_bump,omitzero"`
 }
-
-// Method is how the survivor becomes a cluster of one.
-type Method string
-
-// The methods of a [Survivor].
-const (
-	StartAsUsual    Method = "start"
-	ForceNewCluster Method = "force-new-cluster"
-	RestoreDatabase Method = "restore"
-)
 
 // Survivor describes the data that a recovery continues with. Its member is the only one in Machines.Own.
 type Survivor struct {
-	Method Method `json:"method,omitzero"`
 	// Source is the directory with wal and snap that the plan has examined, or "" for a running member.
 	Source string `json:"source,omitzero"`
-	// Index is the raft index that the data has reached. Data with a lower one is an earlier copy.
+	// Index is the last raft entry that the plan knows to be committed. Data with a lower one is an earlier copy.
 	Index uint64 `json:"index,omitzero"`
 }
 
@@ -238,6 +223,7 @@ type Quorum struct {
 // Witness is a member of the old cluster.
 type Witness struct {
 	ID        ID       `json:"id"`
+	Name      string   `json:"name,omitzero"`
 	URLs      []string `json:"urls,omitempty"` // for clients
 	IsLearner bool     `json:"learner,omitzero"`
 	Counts    bool     `json:"counts,omitzero"` // towards Quorum.Idle
@@ -252,4 +238,9 @@ type Expected struct {
 	Keys      *int     `json:"keys,omitzero"`       // at Revision
 	// IsAmbiguous is true if the old cluster may have the same ID. Only a member's host can then tell the two apart.
 	IsAmbiguous bool `json:"ambiguous,omitzero"`
+
+	// Former are the members of the old cluster that the plan does not restore. None of them may have a leader.
+	Former []Witness `json:"former,omitempty"`
+	// Bystander is a member of a cluster that the plan leaves alone. An answer from that cluster proves nothing.
+	Bystander ID `json:"bystander,omitzero"`
 }

@@ -41,10 +41,8 @@ func countThroughHistory(t *testing.T, binary string) {
 	etcdtest.OK(t, err)
 	file := compareCounts(t, c, "after a compaction at a deletion")
 
-	if binary == "" { // Older releases do not start from what the newest etcdutl restores.
-		etcdtest.OK(t, c.RestoreBumped(ctx, file, 1000, 0))
-		compareCounts(t, c, "after a restore with --bump-revision")
-	}
+	etcdtest.OK(t, c.RestoreBumped(ctx, file, 1000, 0))
+	compareCounts(t, c, "after a restore with --bump-revision")
 }
 
 // compareCounts saves and counts a backup, and returns its file.

@@ -46,12 +46,6 @@ func unusedConnectionFlags(when bool) cli.NoEffectRule {
 	}
 }
 
-// unprintedFlags returns the rule for the connection flags that a command, which does not connect itself, leaves out
-// of the commands that it prints.
-func unprintedFlags(when bool) cli.NoEffectRule {
-	return cli.NoEffectRule{When: when, Flags: "password auth-jwt-token", Why: "the printed steps never contain a secret"}
-}
-
 // unusedConfigFlags returns the rule that the configuration flags have no effect if all the given backups
 // are local files.
 func unusedConfigFlags(files ...string) cli.NoEffectRule {

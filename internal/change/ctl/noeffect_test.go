@@ -41,7 +41,7 @@ var commandSamples = map[string]struct{ args, reads string }{
 	"census":           {"", "since work-dir min-free push live"},
 	"undelete":         {"key --dry-run", "dry-run yes prefix from rev deletion without-lease force namespace resource name etcd-prefix work-dir min-free"},
 	"cas":              {"key old new", "absent prev-revision command-timeout"},
-	"step":             {`{"format":1,"do":"note"}`, "dry-run yes after script reads"},
+	"step":             {`{"format":2,"do":"note"}`, "dry-run yes after script reads"},
 	"batch":            {"commands", "continue-on-error"},
 }
 

@@ -64,6 +64,14 @@ func (t *target) planWarning(text string) string {
 	return "Warning: " + text
 }
 
+// planNote is like planWarning, for a line that needs no such label.
+func (t *target) planNote(text string) string {
+	if t.output == "json" {
+		fmt.Fprint(t.stderr, shellComment("etcd-monitor: "+text))
+	}
+	return text
+}
+
 // hostFit compares member lists with a member on this host.
 type hostFit struct {
 	member    *host.Member

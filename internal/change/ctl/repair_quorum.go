@@ -21,6 +21,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/recovery"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/local"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
@@ -75,11 +76,6 @@ func (q *repairQuorum) run(ctx context.Context, site platform.Site, stdout, stde
 		return err
 	}
 
-	withoutBump := q.target.commandWithoutBump("repair quorum")
-	if r.RunsEtcdutl && q.kubernetes != keepRevision {
-		q.notes = append(q.notes, q.target.checkEtcdutl(ctx, withoutBump)...)
-	}
-
 	toCopy := ""
 	if r.Restore != nil {
 		s := snapshotRestore{target: q.target, file: r.Restore.File, members: r.Restore.Members, kubernetes: q.kubernetes}
@@ -87,8 +83,7 @@ func (q *repairQuorum) run(ctx context.Context, site platform.Site, stdout, stde
 		if err != nil {
 			return err
 		}
-		restore.Quorum = r.Restore.Quorum
-		restore.Ctl, restore.WithoutBump = r.Restore.Ctl, withoutBump
+		restore.Quorum, restore.Ctl, restore.Target = r.Restore.Quorum, r.Restore.Ctl, r.Target
 
 		steps, err := restore.Steps()
 		if err != nil {
@@ -114,7 +109,7 @@ func (q *repairQuorum) run(ctx context.Context, site platform.Site, stdout, stde
 
 // plan may correct the data directory in site.
 func (q *repairQuorum) plan(ctx context.Context, site *platform.Site, stderr io.Writer) (none recovery.Recovery, err error) {
-	request := recovery.Request{Site: *site, WithoutBump: q.target.commandWithoutBump("repair quorum")}
+	request := recovery.Request{Site: *site, LookUp: local.NewLookUp(ctx)}
 	if q.kubernetes != keepRevision {
 		request.RaiseTo = snapshot.BumpAt(time.Now(), 0)
 	}
@@ -158,6 +153,9 @@ func (q *repairQuorum) plan(ctx context.Context, site *platform.Site, stderr io.
 			r = recovery.Plan(request)
 		}
 		q.checkMembers(ctx, request, &r)
+	}
+	if len(r.Refusals) == 0 && r.Target != nil {
+		q.notes = append(q.notes, q.target.describeTarget(r.Target, "the cluster of "+r.TargetFrom.String())...)
 	}
 	if !cluster.IsTrue(facts.HasQuorum) {
 		q.askPeers(ctx, c.Settings(), request.Peers, &r)

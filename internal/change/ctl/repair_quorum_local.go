@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 
@@ -89,9 +90,9 @@ func (q *repairQuorum) addDirectoryOf(m *host.Member, files *recovery.Files) {
 	}
 }
 
-// isWiped reports whether dir is known to contain no file.
+// isWiped reports whether dir is known to contain no file. A plan may have left a file in its place, which is no data.
 func isWiped(dir string) bool {
-	if dir == "" {
+	if info, err := os.Stat(dir); dir == "" || (err == nil && info.Mode().IsRegular()) {
 		return true
 	}
 

@@ -7,20 +7,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/freeport"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
-
-// useOldEtcdutl puts an etcdutl whose help lacks the flags of 3.5.10 first in PATH.
-func useOldEtcdutl(t *testing.T) {
-	bin := t.TempDir()
-	etcdtest.OK(t, os.WriteFile(filepath.Join(bin, "etcdutl"), []byte("#!/bin/sh\necho '--skip-hash-check'\n"), 0o700))
-	t.Setenv("PATH", bin+":"+os.Getenv("PATH"))
-}
-
-var alternative = regexp.MustCompile(`miss new writes.* To print that plan: etcd-monitor ctl (.*--kubernetes=no)`)
 
 // These match a plain command and the data of a step, which JSON output quotes once more.
 var (
@@ -28,23 +19,21 @@ var (
 	raisesRevision = regexp.MustCompile(`--bump-revision|--mark-compacted|"(bump|raise_to)\\?":`)
 )
 
-func TestEveryRestoreRaisesTheRevisionOrOffersAnotherPlan(t *testing.T) {
+func TestEveryRestoreRaisesTheRevisionUnlessDeclined(t *testing.T) {
 	suite.Integration(t)
 	t.Chdir(savedBackup(t))
-	useOldEtcdutl(t)
 
 	for _, command := range []string{"snapshot restore a.db", "repair quorum --snapshot=a.db"} {
-		for _, output := range []string{"", "-w json", "--out=" + t.TempDir()} {
-			line := "--platform=systemd " + command + " --endpoints=127.0.0.1:1 --user=ann:hunter2 " + output
-			plan, said := planOf(t, line)
-			offered := alternative.FindStringSubmatch(said)
-			if !raisesRevision.MatchString(plan) || offered == nil || strings.Contains(plan+said, "hunter2") {
-				t.Fatalf("%s:\n%s", line, said)
+		for _, output := range []string{"", "-w json", "--out=" + t.TempDir() + "/plan"} {
+			line := "--platform=systemd " + command + " --endpoints=127.0.0.1:1 --user=ann:hunter2 "
+			plan, said := planOf(t, line+output)
+			if !raisesRevision.MatchString(plan) || strings.Contains(plan+said, "hunter2") {
+				t.Fatalf("%s:\n%s", line+output, said)
 			}
 
-			plan, said = planOf(t, offered[1]+" --password=hunter2")
-			if !restoresBackup.MatchString(plan) || raisesRevision.MatchString(plan+said) || strings.Contains(said, "too old") {
-				t.Errorf("%s:\n%s", offered[1], said)
+			line += "--kubernetes=no " + strings.Replace(output, "/plan", "/other", 1)
+			if plan, said = planOf(t, line); !restoresBackup.MatchString(plan) || raisesRevision.MatchString(plan+said) {
+				t.Errorf("%s:\n%s", line, said)
 			}
 		}
 	}
@@ -71,24 +60,17 @@ func planOf(t *testing.T, line string) (plan, said string) {
 	return plan, said
 }
 
-func TestOldEtcdutlFailsTheFirstStepButNoOwnProcedure(t *testing.T) {
+// A host that drops packets is like a listener that accepts a connection and says nothing.
+func TestSilentTargetDoesNotHoldUpAPlan(t *testing.T) {
 	suite.Integration(t)
 	t.Chdir(savedBackup(t))
-	useOldEtcdutl(t)
+	silent, err := freeport.Listen()
+	etcdtest.OK(t, err)
+	defer silent.Close()
 
-	for _, name := range platform.Names() {
-		dir, data := t.TempDir(), filepath.Join(t.TempDir(), "data")
-		plan, _ := planOf(t, "--platform="+name+" snapshot restore a.db --data-dir="+data+" --out="+dir)
-		if platform.HasOwnProcedures(platform.Site{Name: platform.Name(name)}) {
-			if strings.Contains(plan, "too old") {
-				t.Errorf("%s does not run etcdutl:\n%s", name, plan)
-			}
-			continue
-		}
-
-		said, err := suite.Command(t, "sh", filepath.Join(dir, "1-m0.sh")).CombinedOutput()
-		if _, missing := os.Stat(data); err == nil || !alternative.Match(said) || missing == nil {
-			t.Errorf("%s: %v: %s", name, err, said)
-		}
+	// The plan must not wait for the timeout of the connection, which is longer than any test may run.
+	_, said := planOf(t, "--platform=systemd snapshot restore a.db --dial-timeout=24h --endpoints="+silent.Addr().String())
+	if !strings.Contains(said, "Not compared with the cluster") {
+		t.Error(said)
 	}
 }

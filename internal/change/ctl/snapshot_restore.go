@@ -31,7 +31,11 @@ type snapshotRestore struct {
 	out                         scriptDir
 	kubernetes                  string
 	members                     []backup.Member // if empty, the backup's own members are used
-	oldMembers                  []backup.Member // the backup's own members, set by plan; nil if they are unknown
+
+	// These describe the backup, and are set by plan. oldMembers is nil if its members are unknown.
+	contents   snapshot.Contents
+	record     backup.Record
+	oldMembers []backup.Member
 }
 
 func addSnapshotRestore(cmd *kingpin.CmdClause, t *target) cli.Action {
@@ -72,19 +76,16 @@ func (s *snapshotRestore) run(ctx context.Context, site platform.Site, stdout, s
 		return err
 	}
 
-	isJSON := s.target.output == "json"
-	r.WithoutBump = s.target.commandWithoutBump("snapshot restore", display.ShellQuote(s.file))
-	if r.RaisesRevision() && (isJSON || !platform.HasOwnProcedures(site)) {
-		notes = append(notes, s.target.checkEtcdutl(ctx, r.WithoutBump)...)
-	}
+	lost, aboutTarget := s.compareWithTarget(ctx, &r, isNamed)
 	if isNamed {
-		r.Ctl, r.CtlIsLocal = s.ctlAfter(named, r.Members), s.target.local
+		r.Ctl, r.CtlIsLocal = s.ctlAfter(named, &r), s.target.local
 	}
 
+	isJSON := s.target.output == "json"
 	if isJSON {
 		err = printRestoreCommands(stdout, r)
 	} else {
-		err = s.printSteps(stdout, r, notes)
+		err = s.printSteps(stdout, r, lost, append(notes, aboutTarget...))
 	}
 	if err != nil || s.out.given { // etcdutl has no such flag.
 		return err
@@ -113,13 +114,13 @@ func printRestoreCommands(stdout io.Writer, r snapshot.Restore) error {
 	return json.NewEncoder(stdout).Encode(byMember)
 }
 
-func (s *snapshotRestore) printSteps(stdout io.Writer, r snapshot.Restore, notes []string) error {
+func (s *snapshotRestore) printSteps(stdout io.Writer, r snapshot.Restore, lost string, notes []string) error {
 	steps, err := r.Steps()
 	if err != nil {
 		return err
 	}
 
-	plan := printedPlan{site: r.Site, steps: steps, lost: "all writes later than the backup " + s.file, notes: notes}
+	plan := printedPlan{site: r.Site, steps: steps, lost: lost, notes: notes}
 	summary := "# Nothing was restored yet: these are the commands for it. To replace one member of a working cluster, use ctl member replace instead.\n" +
 		formatFileToCopy(r)
 	if s.out.given {
@@ -133,19 +134,14 @@ func (s *snapshotRestore) printSteps(stdout io.Writer, r snapshot.Restore, notes
 // it, rather than from another etcd on this host. A broken configuration must not block a restore, so it only warns.
 func (s *snapshotRestore) clusterForLastStep(ctx context.Context, stderr io.Writer) (_ config.Cluster, isNamed bool) {
 	c, isNamed, err := s.namedCluster(ctx)
-	printsSteps := s.target.output != "json"
-	if err != nil && printsSteps {
+	if err != nil {
 		reason := strings.ReplaceAll(err.Error(), "\n", "; ")
-		s.target.Print(stderr, []config.Warning{{Message: "the last step ignores the settings for the connection: " + reason}})
+		s.target.Print(stderr, []config.Warning{{Message: "the plan ignores the settings for the connection: " + reason}})
 
 		ignored := unusedConnectionFlags(true)
-		ignored.Why = "the last step ignores it, for the reason above"
+		ignored.Why = "the plan ignores it, for the reason above"
 		s.target.Warn(stderr, ignored)
-		return c, false
 	}
-
-	usesConnection := isNamed && printsSteps
-	s.target.Warn(stderr, unusedConnectionFlags(!usesConnection), unprintedFlags(usesConnection))
 	return c, isNamed
 }
 
@@ -169,12 +165,20 @@ func (s *snapshotRestore) namedCluster(ctx context.Context) (_ config.Cluster, i
 	return c, t.local || t.Has("endpoints") || isInFile, nil
 }
 
-// ctlAfter returns the ctl command prefix for the cluster c, once it has been restored with the planned members.
-func (s *snapshotRestore) ctlAfter(c config.Cluster, planned []backup.Member) string {
+// ctlAfter returns the ctl command prefix for the restored cluster, or "" if its address is unknown. c is the one that
+// the user has named.
+func (s *snapshotRestore) ctlAfter(c config.Cluster, r *snapshot.Restore) string {
+	endpoints := snapshot.EndpointsAfter(c.Endpoints, s.oldMembers, r.Members)
+	if r.Target.IsBystander() {
+		if endpoints = snapshot.EndpointsBeside(r.Target.Members, r.Members); len(endpoints) == 0 {
+			return ""
+		}
+	}
+
 	if s.target.local {
 		return s.target.localConnection(c).Ctl()
 	}
-	return s.target.connection(c).At(snapshot.EndpointsAfter(c.Endpoints, s.oldMembers, planned)...).Ctl()
+	return s.target.connection(c).At(endpoints...).Ctl()
 }
 
 // plan returns the plan for restoring the backup. The member list comes from --initial-cluster, the backup
@@ -206,8 +210,9 @@ func (s *snapshotRestore) plan(ctx context.Context, site platform.Site, stderr i
 		return none, err
 	}
 	if !contents.DescribedBy(r) {
-		r.Members, r.Doubt = nil, ""
+		r.Members, r.Doubt, r.ClusterID = nil, "", ""
 	}
+	s.contents, s.record = contents, r
 	if r.Doubt != "" {
 		fmt.Fprintln(stderr, "# etcd-monitor: warning: "+suspectDataWarning(s.file, r))
 	}
@@ -229,8 +234,7 @@ func (s *snapshotRestore) plan(ctx context.Context, site platform.Site, stderr i
 		fmt.Fprint(stderr, shellComment("etcd-monitor: warning: the steps can tell machines apart only by their addresses: "+err.Error()))
 	}
 
-	// The token determines the members' IDs, by which the steps tell restored data from that of an earlier plan.
-	token := cmp.Or(s.token, "etcd-cluster-"+site.PlanID)
+	token := cmp.Or(s.token, snapshot.TokenFor(site))
 	unpack, file := contents.UnpackCommand(ctx, s.file)
 	restore := snapshot.Restore{
 		Site: site, File: file, Members: r.Members, Listed: listed, Token: token, Copied: contents.Copied, UnpackCommand: unpack,

@@ -85,7 +85,7 @@ func (d *scriptDir) write(stdout io.Writer, plan printedPlan, warnings string) e
 		return fmt.Errorf("--out: %w", err)
 	}
 	if err := d.copyBinary(); err != nil {
-		warnings += shellComment(fmt.Sprintf("Warning: etcd-monitor was not copied to %s: %v. Each machine needs version 1.9.0 or later in PATH.", d.path, err))
+		warnings += shellComment(fmt.Sprintf("Warning: etcd-monitor was not copied to %s: %v. Each machine needs this version in PATH.", d.path, err))
 	}
 
 	var outline []string
@@ -190,7 +190,7 @@ func formatFileToCopy(r snapshot.Restore) string {
 	if absolute, err := filepath.Abs(file); err == nil { // scriptOrigin reports the error.
 		file = absolute
 	}
-	return shellComment("Before its own step, each member needs etcdutl 3.5.10 or later, and a copy of " + file + " at that path.")
+	return shellComment("Before its own step, each member needs a copy of " + file + " at that path.")
 }
 
 // scriptOrigin returns what the scripts need from this shell, because sudo does not pass it on. It includes no secret.
@@ -202,7 +202,7 @@ func scriptOrigin(site platform.Site) (step.Script, error) {
 	origin := step.Script{Dir: dir}
 
 	// A program that is missing here may be installed on the members, and each script checks for those that it needs.
-	for program := range strings.FieldsSeq("etcdutl systemctl crictl docker k3s rke2 rke2-killall.sh rke k0s talosctl etcd-manager-ctl") {
+	for program := range strings.FieldsSeq("systemctl crictl docker k3s rke2 rke2-killall.sh rke k0s talosctl etcd-manager-ctl") {
 		if file, err := exec.LookPath(program); err == nil && !slices.Contains(origin.Path, filepath.Dir(file)) {
 			origin.Path = append(origin.Path, filepath.Dir(file))
 		}

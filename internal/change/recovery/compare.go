@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -14,31 +15,33 @@ import (
 func rankSources(sources []*Source) {
 	kinds := []Kind{RunningMember, Backup, DataDirectory, DatabaseFile}
 	index := func(s *Source) uint64 { return *cmp.Or(s.Index, new(uint64)) }
+	learnersLast := func(s *Source) int { return slices.Index([]Role{Learner}, s.Role) }
 
 	slices.SortStableFunc(sources, func(a, b *Source) int {
 		return cmp.Or(
 			cmp.Compare(index(b), index(a)),
 			cmp.Compare(a.method, b.method),
+			cmp.Compare(learnersLast(a), learnersLast(b)),
 			cmp.Compare(slices.Index(kinds, a.Kind), slices.Index(kinds, b.Kind)),
 		)
 	})
 }
 
 // historyConflict returns the reason why other cannot be confirmed to share the chosen source's history. It returns
-// "" if other is an earlier or later state of that history.
-func historyConflict(chosen, other *Source, difference Difference) string {
+// "" if other is an earlier or later state of that history. isProven is false if the two could not be compared.
+func historyConflict(chosen, other *Source, difference Difference) (why string, isProven bool) {
 	if other.Revision == nil && !other.hasCompleteLog() {
-		return fmt.Sprintf("%v cannot be read and may contain newer data (%s)", other, other.Damage)
+		return fmt.Sprintf("%v cannot be read and may contain newer data (%s)", other, other.Damage), false
 	}
 	if why := clusterMismatch(chosen, other); why != "" {
-		return why
+		return why, true
 	}
 
 	// Detect a restore between the two sources. A restore resets the raft index but keeps the revision.
 	if hasImpossibleRevision(chosen, other) || hasImpossibleRevision(other, chosen) {
 		return fmt.Sprintf("%v has revision %d at raft entry %d, but %v has revision %d at entry %d: "+
 			"the cluster was restored or recreated in between, or one of them has lost data",
-			other, *other.Revision, other.appliedIndex, chosen, *chosen.Revision, chosen.appliedIndex)
+			other, *other.Revision, other.appliedIndex, chosen, *chosen.Revision, chosen.appliedIndex), true
 	}
 
 	switch revision, err := difference(chosen, other); {
@@ -46,11 +49,11 @@ func historyConflict(chosen, other *Source, difference Difference) string {
 		// Ignore the error: this is a running member and its own directory at the same revision, and the
 		// operator may simply lack permission to read the keys.
 	case err != nil:
-		return fmt.Sprintf("the keys of %v cannot be compared with those of %v: %v", other, chosen, err)
+		return fmt.Sprintf("the keys of %v cannot be compared with those of %v: %v", other, chosen, err), false
 	case revision != 0:
-		return fmt.Sprintf("%v and %v differ at revision %d: they have different histories, or one is damaged", other, chosen, revision)
+		return fmt.Sprintf("%v and %v differ at revision %d: they have different histories, or one is damaged", other, chosen, revision), true
 	}
-	return ""
+	return "", false
 }
 
 // clusterMismatch returns the reason to suspect that a and b belong to different clusters, or "" if there is none. A
@@ -70,6 +73,19 @@ func clusterMismatch(a, b *Source) string {
 		return ""
 	}
 	return fmt.Sprintf("%v has no member in common with %v, so it may belong to another cluster", b, a)
+}
+
+// ClusterMismatch returns the evidence that a backup is of another cluster than the one with the given ID and members,
+// or "". recorded is the cluster ID in the backup's record, if it has one, and listed is its member list.
+func ClusterMismatch(recorded string, listed []cluster.ListedMember, id cluster.ID, members []cluster.ListedMember) string {
+	saved := &Source{ClusterID: recorded, members: listed}
+	switch {
+	case recorded == "" && len(listed) == 0, clusterMismatch(&Source{ClusterID: id.String(), members: members}, saved) == "":
+		return ""
+	case recorded != "":
+		return "its record has the cluster ID " + ops.FormatKey(recorded)
+	}
+	return "they have no member in common"
 }
 
 // hasImpossibleRevision reports whether a has a higher revision than b without having applied more raft entries. That is

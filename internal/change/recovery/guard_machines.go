@@ -1,11 +1,11 @@
 package recovery
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
@@ -37,10 +37,8 @@ func (p *planner) nameOf(m cluster.ListedMember) string {
 	if i := slices.IndexFunc(p.Sources, func(s *Source) bool { return s.id == m.ID }); i >= 0 {
 		return p.Sources[i].Member
 	}
-	return labelOf(m)
+	return snapshot.LabelOf(m)
 }
-
-func labelOf(m cluster.ListedMember) string { return cmp.Or(cluster.SafeLabel(m.Name), m.ID.String()) }
 
 func (p *planner) plannedPeerURLs(m cluster.ListedMember) []string {
 	if i := slices.IndexFunc(p.Members, func(planned backup.Member) bool { return planned.Name == m.Name }); i >= 0 {

@@ -10,6 +10,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -51,6 +52,10 @@ func (p *planner) outlineLoss() string {
 		return "no acknowledged write, if the given directories are current"
 	}
 
+	if stranger := p.strangerReplaced(); stranger != nil {
+		return fmt.Sprintf("ALL KEYS of %v, because %v is of another cluster or history", stranger, p.chosen)
+	}
+
 	text := fmt.Sprintf("all writes later than %s of %v", p.chosen.describeLastEntry(), p.chosen)
 	if len(p.LostKeys) > 0 {
 		text += ", affecting at least " + display.Count(len(p.LostKeys), "key")
@@ -62,6 +67,10 @@ func (p *planner) describeLossBoundary() string {
 	if p.losesNothing() {
 		return fmt.Sprintf("Nothing that was acknowledged, unless a member has run since its directory was copied. "+
 			"Each such write is in one of the given logs, and %v has them all.", p.chosen)
+	}
+	if stranger := p.strangerReplaced(); stranger != nil {
+		return fmt.Sprintf("All keys of %v, because %v is of another cluster or history. Only its own keys come back, up to %s.",
+			stranger, p.chosen, p.chosen.describeLastEntry())
 	}
 	return fmt.Sprintf("Whatever the cluster accepted after %s, where %v ends.", p.chosen.describeLastEntry(), p.chosen)
 }
@@ -120,7 +129,7 @@ func (p *planner) votersAreCurrent() bool {
 // It returns both as sorted lists of names.
 func (p *planner) partitionVoters(condition func(*Source) bool) (with, without []string) {
 	for _, m := range p.members() {
-		name := labelOf(m)
+		name := snapshot.LabelOf(m)
 		switch {
 		case m.IsLearner:
 		case slices.ContainsFunc(p.relatedSources, func(s *Source) bool { return s.id == m.ID && condition(s) }):
@@ -164,12 +173,8 @@ func (p *planner) describeDiscardedWrites(s *Source) string {
 		p.LostKeys = append(p.LostKeys, w.Keys...)
 	}
 
-	text := fmt.Sprintf("The log in %v has %s after that point, which clients may have seen succeed. These steps discard that part of the log.",
+	return fmt.Sprintf("The log in %v has %s after that point, which clients may have seen succeed. These steps discard that part of the log.",
 		s, display.Count(len(writes), "write"))
-	if committed := len(writes) - len(s.writesAfter(max(s.dir.Log.Commit, *p.chosen.Index))); committed > 0 && s.Role == Learner && s.Damage == "" {
-		text += fmt.Sprintf(" To keep %d of them, start etcd on that directory as usual, stop it after a minute, and run this command again.", committed)
-	}
-	return text
 }
 
 func describeLostKeys(keys []string) string {

@@ -182,16 +182,21 @@ func NewDifferenceFunc(ctx context.Context, c *ops.Cluster) Difference {
 	}
 }
 
-// putSampleSize is the number of recent writes that are compared with a running member. Diverged histories
+// PutSampleSize is the number of recent writes that are compared with a running member. Diverged histories
 // differ in their latest writes, so this sample avoids downloading the member's database.
-const putSampleSize = 100
+const PutSampleSize = 100
 
 func differenceFromMember(ctx context.Context, c *ops.Cluster, member cluster.ID, at int64, d *datadir.Database) (int64, error) {
-	puts, err := d.LastPuts(putSampleSize, at)
+	puts, err := d.LastPuts(PutSampleSize, at)
 	if err != nil {
 		return 0, err
 	}
+	return FirstMissingPut(ctx, c, member, puts)
+}
 
+// FirstMissingPut returns the revision of the first of the puts that a member's history lacks. It returns 0 if the
+// member has them all, or has compacted them. The puts must be newest first.
+func FirstMissingPut(ctx context.Context, c *ops.Cluster, member cluster.ID, puts []datadir.Put) (int64, error) {
 	for _, put := range puts {
 		found, err := c.KeyAt(ctx, member, put.Key, put.Revision)
 		if err != nil || found.Compacted {

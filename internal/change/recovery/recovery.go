@@ -8,6 +8,7 @@ package recovery
 import (
 	"cmp"
 	"fmt"
+	"net/netip"
 	"path/filepath"
 	"slices"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
@@ -33,13 +35,13 @@ type Request struct {
 	Members []backup.Member
 	// Peers lists the other members in the settings of the member on this host, if there is one.
 	Peers []cluster.UnlistedPeer
+	// LookUp resolves the name of a host.
+	LookUp func(name string) []netip.Addr
 	// Command is the command line that repeats this request, without --use.
 	Command string
 
-	// RaiseTo is the revision to which a restore of a member's own database raises it, or 0 to keep the revision.
+	// RaiseTo is the revision to which a restore of a member's own data raises it, or 0 to keep the revision.
 	RaiseTo int64
-	// WithoutBump is the command line that repeats this request, but keeps the revision.
-	WithoutBump string
 }
 
 // Recovery is a recovery plan: the available sources, the expected data loss and the steps to run.
@@ -66,8 +68,10 @@ type Recovery struct {
 	// Founder is the name of the member that the others join, or "" if all members start with data.
 	Founder string `json:"-"`
 
-	// RunsEtcdutl is true if the steps for the platform restore a database with etcdutl.
-	RunsEtcdutl bool `json:"-"`
+	// Target is the cluster that the plan was compared with, and TargetFrom its source. Both are nil if there is none.
+	Target     *snapshot.Target `json:"-"`
+	TargetFrom *Source          `json:"-"`
+
 	// Restore is set if the caller must add the steps that restore a file on all members.
 	Restore *Restore `json:"-"`
 }
@@ -101,11 +105,13 @@ type planner struct {
 	chosen *Source
 	// relatedSources lists the sources that share the chosen source's history, including the chosen source itself.
 	relatedSources []*Source
+	// strangers lists the sources that are known to have another history.
+	strangers []*Source
 	// doubts lists the reasons why the chosen source may not be the best one.
 	doubts []string
 }
 
-// Plan returns the recovery plan for r. It performs no I/O except through [Request.Difference].
+// Plan returns the recovery plan for r. It performs no I/O except through [Request.Difference] and [Request.LookUp].
 func Plan(r Request) Recovery {
 	p := planner{
 		Request: r,
@@ -117,7 +123,7 @@ func Plan(r Request) Recovery {
 	p.resolveMemberNames()
 	p.Survivors = survivors(p.Sources)
 
-	for _, stage := range []func(){p.checkCluster, p.chooseSource, p.compareSources, p.preferNormalStart, p.addSteps} {
+	for _, stage := range []func(){p.checkCluster, p.chooseSource, p.compareSources, p.takeMembersFromLog, p.addSteps} {
 		stage()
 		if len(p.Refusals) > 0 {
 			p.Steps = []step.Entry{}
@@ -160,7 +166,7 @@ func survivors(sources []*Source) []Survivor {
 	list := []Survivor{}
 	for _, s := range sources {
 		seen := slices.ContainsFunc(list, func(other Survivor) bool { return other.ID == s.id.String() })
-		if seen || s.method > restoreOwnDatabase {
+		if seen || s.method != restoreOwnData {
 			continue
 		}
 
@@ -221,12 +227,18 @@ func (p *planner) chooseSource() {
 // it requires the operator to choose a source with --use.
 func (p *planner) compareSources() {
 	for _, s := range p.Sources {
-		if s == p.chosen {
+		why, isProven := "", false
+		if s != p.chosen {
+			why, isProven = historyConflict(p.chosen, s, p.Difference)
+		}
+
+		if why == "" {
 			p.relatedSources = append(p.relatedSources, s)
-		} else if why := historyConflict(p.chosen, s, p.Difference); why != "" {
-			p.doubts = append(p.doubts, why)
-		} else {
-			p.relatedSources = append(p.relatedSources, s)
+			continue
+		}
+		p.doubts = append(p.doubts, why)
+		if isProven {
+			p.strangers = append(p.strangers, s)
 		}
 	}
 

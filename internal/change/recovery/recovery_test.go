@@ -3,6 +3,7 @@ package recovery
 import (
 	"errors"
 	"fmt"
+	"net/netip"
 	"strings"
 	"testing"
 
@@ -64,7 +65,6 @@ func committed(d *datadir.Directory)  { d.Log.Commit = d.Log.Last }
 func noLog(d *datadir.Directory)      { d.Log, d.Damage = datadir.Log{Damage: "no log"}, "no log" }
 func noDatabase(d *datadir.Directory) { d.Database, d.Damage, d.Start = nil, "no database", 20 }
 
-func version(v string) flaw { return func(d *datadir.Directory) { d.Database.Version = v } }
 func among(ids ...cluster.ID) flaw {
 	return func(d *datadir.Directory) { d.Database.Members = list(ids...) }
 }
@@ -107,7 +107,7 @@ func differ(revision int64, err error) circumstance {
 }
 
 func given(circumstances ...circumstance) Request {
-	r := Request{Site: platform.Site{DataDir: "/var/lib/etcd"}, Command: "again"}
+	r := Request{Site: platform.Site{DataDir: "/var/lib/etcd"}, Command: "again", LookUp: func(string) []netip.Addr { return nil }}
 	for _, c := range append([]circumstance{unknown(cluster.UnknownNoAnswer), differ(0, nil)}, circumstances...) {
 		c(&r)
 	}
@@ -133,8 +133,8 @@ func describe(steps []step.Entry) string {
 	return b.String()
 }
 
-// These parts of a plan say how the survivor becomes a cluster of one.
-const forces, restores = `"method":"force-new-cluster"`, `"method":"restore"`
+// restores is in a plan that restores a member's own data as a cluster of one.
+const restores = `"do":"found"`
 
 func (cases plans) check(t *testing.T) {
 	for name, c := range cases {
@@ -222,7 +222,7 @@ func TestPlanRequiresChoiceIfSourcesConflict(t *testing.T) {
 		"a doubt":             {given(runs(1, 50), saved(60, corrupt)), "refused|may be wrong"},
 		"a doubt, no choice":  {given(saved(60, corrupt)), "uses b.db|may be wrong|ctl repair corrupt"},
 		// The steps must not send the operator to the machines of the other cluster.
-		"a stranger is chosen": {given(runs(1, 50), saved(90, ofStrangers), use("b.db")), "Warning|is lost, too|http://m1:2380|!http://m7"},
+		"a stranger is chosen": {given(runs(1, 50), saved(90, ofStrangers), use("b.db")), "All keys of the running member m1|Warning|is lost, too|http://m1:2380|!http://m7"},
 	}.check(t)
 }
 
@@ -233,51 +233,58 @@ func TestPlanDescribesDataLoss(t *testing.T) {
 		"one on an empty disk": {given(directory(1, 50), directory(2, 3)), "!Nothing|!is intact"},
 		"old copies of it":     {given(directory(1, 50), directory(2, 45), saved(60)), "!Nothing|!is intact"},
 		"the only member":      {given(directory(1, 50, among(1))), "Nothing|!other machine"},
-		"its last write":       {given(directory(1, 50, among(1), logs("/a"))), "Nothing|start etcd as usual|!" + forces + "|!etcdutl"},
+		"its last write":       {given(directory(1, 50, among(1), logs("/a"))), `Nothing|start etcd there as usual|"index":51`},
 		"that of a majority":   {given(directory(1, 50, logs("/a")), directory(2, 50)), "!Nothing|1 write after|: /a|is intact"},
-		"it adds a voter":      {given(directory(1, 50, among(1), appends(datadir.Write{Member: 2, IsVoter: true}))), "!Nothing|" + forces},
+		"it adds a voter":      {given(directory(1, 50, among(1), appends(datadir.Write{Member: 2, IsVoter: true}))), `!Nothing|"index":50`},
 		"in another log":       {given(runs(1, 50), directory(2, 49, logs("/kept"), logs("/a b"))), `"/a b"|!/kept`},
 		"a log alone":          {given(saved(50), directory(2, 50, logs("/a"), committed, noDatabase)), "uses b.db|: /a"},
-		"in a learner's log":   {given(directory(3, 50, learner(3), logs("/a"), committed, logs("/b"))), "/a, /b|To keep 1"},
+		"in a learner's log":   {given(directory(3, 50, learner(3), logs("/a"), committed, logs("/b"))), `: /b|!/a,|"index":51`},
 		"a majority, by hand":  {given(directory(1, 50), directory(2, 45), use("/d2")), "!Nothing"},
 	}.check(t)
 }
 
-// --force-new-cluster is used only if it is known to be safe. A database records only the minor version of etcd.
-func TestPlanForcesNewClusterOnlyIfSafe(t *testing.T) {
-	const forced, restored = forces + "|!" + restores, restores + "|!" + forces
+func TestPlanRestoresTheOwnDataOfEveryMember(t *testing.T) {
 	learns := func(s *cluster.Status) { s.IsLearner = true }
+	upTo := func(index int) string { return fmt.Sprintf(`%s|"index":%d}`, restores, index) }
 	plans{
-		"running":         {given(runs(1, 50)), forced},
-		"stopped 3.4":     {given(directory(1, 50, version("3.4.0"))), forced},
-		"database behind": {given(directory(1, 50, version("3.4.0"), logs("a"), committed)), forced},
-		"crashed 3.4":     {given(directory(1, 50, version("3.4.0"), crashed)), restored},
-		"crashed 3.6":     {given(directory(1, 50, crashed)), restored},
-		"crashed 3.7":     {given(directory(1, 50, version("3.7.0"), crashed)), forced},
-		"unknown version": {given(directory(1, 50, version(""), crashed)), restored},
-		"a learner":       {given(directory(3, 50, learner(3))), restored},
-		"a running one":   {given(runs(3, 50, learns)), restored},
-		"without a list":  {given(runs(3, 50, learns), func(r *Request) { r.Facts.List = nil }), "refused|--data-dir"},
-		"just promoted":   {given(directory(3, 50, learner(3), appends(datadir.Write{Member: 3, IsVoter: true}), committed)), forced},
+		"running":         {given(runs(1, 50)), upTo(50)},
+		"database behind": {given(directory(1, 50, logs("a"), committed, logs("b"))), upTo(51)},
+		"database ahead":  {given(directory(1, 50, crashed)), upTo(50)},
+		"a learner":       {given(directory(3, 50, learner(3))), upTo(50)},
+		"a running one":   {given(runs(3, 50, learns)), upTo(50)},
+		"a voter as well": {given(directory(2, 50, learner(2)), directory(3, 50, learner(2))), "uses /d3"},
+		"without a list":  {given(runs(3, 50), func(r *Request) { r.Facts.List = nil }), "refused|--data-dir"},
+		"just promoted":   {given(directory(3, 50, learner(3), appends(datadir.Write{Member: 3, IsVoter: true}), committed)), upTo(51)},
 		"just removed":    {given(directory(3, 50, appends(datadir.Write{Member: 3, Removed: true}), committed)), "restores &{/d3"},
 		"removed":         {given(directory(3, 50, among(1, 2))), "restores &{/d3|!http://m3"},
 	}.check(t)
 }
 
-func TestRestoreOfOwnDatabaseRaisesRevision(t *testing.T) {
-	raises := func(r *Request) { r.RaiseTo, r.WithoutBump = 7000, "again --kubernetes=no" }
-	const raised = `"raise_to":7000|again --kubernetes=no|!restart programs`
+func TestRestoreOfOwnDataRaisesRevision(t *testing.T) {
+	raises := func(r *Request) { r.RaiseTo = 7000 }
+	const raised = `"raise_to":7000|"revision":7000|!restart programs`
 	plans{
-		"crashed":   {given(directory(1, 50, crashed), raises), raised},
-		"a learner": {given(directory(3, 50, learner(3)), raises), raised},
-		"declined":  {given(directory(1, 50, crashed)), "!raise_to|restart programs"},
-		"forced":    {given(directory(1, 50), raises), "!etcdutl|restart programs"},
+		"running":         {given(runs(1, 50), raises), raised},
+		"crashed":         {given(directory(1, 50, crashed), raises), raised},
+		"a learner":       {given(directory(3, 50, learner(3)), raises), raised},
+		"the only member": {given(directory(1, 50, among(1)), raises), raised},
+		"declined":        {given(directory(1, 50, crashed)), "!raise_to|restart programs"},
 	}.check(t)
+}
 
-	steps := describe(Plan(given(directory(1, 50, crashed), raises)).Steps)
-	if beforeStop, _, stops := strings.Cut(steps, "stops etcd"); !stops || !strings.Contains(beforeStop, string(step.CheckEtcdutl)) {
-		t.Error("a member is stopped before etcdutl is checked")
+func TestLastStepAsksTheMembersThatThePlanLeavesOut(t *testing.T) {
+	only := func(url string) circumstance {
+		return func(r *Request) { r.Members = []backup.Member{{Name: "m1", PeerURLs: []string{url}}} }
 	}
+	plans{
+		"all are planned": {given(runs(1, 50)), `!"former"`},
+		"only one is":     {given(runs(1, 50), only("https://m1:2380")), `"former":[{"id":"2","name":"m2"|{"id":"3","name":"m3"`},
+		"all have moved":  {given(runs(1, 50), only("http://new:2380")), `!"former"|all except m1`},
+		"a smaller stranger": {
+			given(runs(1, 50), directory(1, 50, among(1), func(d *datadir.Directory) { d.Log.Cluster = 8 }), use("/d1")),
+			`All keys of the running member m1|all except m1|"former":[{"id":"2"`,
+		},
+	}.check(t)
 }
 
 func TestPlanStepsUseCorrectAddressesAndPaths(t *testing.T) {
@@ -286,23 +293,23 @@ func TestPlanStepsUseCorrectAddressesAndPaths(t *testing.T) {
 	}
 	hostile := func(d *datadir.Directory) { d.Database.Members[0].Name = "m1; reboot" }
 	plans{
-		"no endpoints":     {given(directory(3, 50)), "ctl --endpoints=http://m3:2379 get|ctl --endpoints=http://m3:2379 member add m2|update 3 --peer-urls=http://m3:2380"},
+		"no endpoints":     {given(directory(3, 50)), "ctl --endpoints=http://m3:2379 get|ctl --endpoints=http://m3:2379 member add m2|m3=http://m3:2380"},
 		"old endpoints":    {given(directory(3, 50), endpoints("m1:2379", "m3:2379")), "ctl --endpoints=m3:2379 get"},
 		"only others":      {given(directory(3, 50), endpoints("m1:2379")), "ctl --endpoints=http://m3:2379 get|new client address"},
 		"new endpoints":    {given(directory(3, 50), endpoints("m1:2379", "new:2379")), "ctl --endpoints=new:2379 get|!ctl --endpoints=http://m3"},
 		"it answers":       {given(runs(1, 50)), "ctl get"},
-		"new members":      {given(directory(3, 50), moved), "update 3 --peer-urls=http://new:1|add m4|!add m1"},
-		"a new host":       {given(directory(3, 50), moved), `ctl --endpoints=http://new:2379,http://m3:2379 member update|"ctl":"etcd-monitor ctl --endpoints=http://new:2379,http://m3:2379","expected"`},
+		"new members":      {given(directory(3, 50), moved), "m3=http://new:1|add m4|!add m1"},
+		"a new host":       {given(directory(3, 50), moved), `ctl --endpoints=http://new:2379,http://m3:2379 member add|"ctl":"etcd-monitor ctl --endpoints=http://new:2379,http://m3:2379","expected"`},
 		"a stale file":     {given(directory(3, 50), moved, endpoints("http://m1:2379", "http://m3:2379")), "ctl --endpoints=http://new:2379,http://m3:2379 get"},
 		"another new host": {given(directory(3, 50), moved, endpoints("http://m4:2379")), "ctl --endpoints=http://new:2379,http://m4:2379 get"},
 		"a new port too":   {given(directory(3, 50), moved, endpoints("http://new:7")), "ctl --endpoints=http://new:7 get"},
 		"a moved backup":   {given(saved(60), moved, endpoints("http://m1:2379", "http://lb:1")), "ctl --endpoints=http://new:2379,http://lb:1}"},
-		"no name is known": {given(runs(3, 50), moved, func(r *Request) { r.Facts.List = nil }), "update 3 --peer-urls=http://new:1|!NAME"},
+		"no name is known": {given(runs(3, 50), moved, func(r *Request) { r.Facts.List = nil }), "m3=http://new:1|!NAME"},
 		"not among them":   {given(directory(1, 50), moved), "refused|--initial-cluster"},
-		"a learner":        {given(directory(3, 50, learner(2))), "member remove 2|!member add m2"},
+		"a learner":        {given(directory(3, 50, learner(2))), `"former":[{"id":"2"|!member add m2`},
 		"a hostile name":   {given(directory(3, 50, hostile)), "add 'm1; reboot'"},
-		"a copy":           {given(directory(3, 50)), `puts /d3 in place|"source":"/d3/member"`},
-		"in its place":     {given(directory(3, 50), func(r *Request) { r.Site.DataDir = "/d3" }), "!puts /d3 in place"},
+		"a copy":           {given(directory(3, 50)), `new cluster from /d3|"source":"/d3/member"`},
+		"in its place":     {given(directory(3, 50), func(r *Request) { r.Site.DataDir = "/d3" }), "!new cluster from /d3"},
 	}.check(t)
 }
 

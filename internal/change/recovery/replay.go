@@ -41,13 +41,13 @@ func (f *Files) findRepair(s *Source) error {
 	return nil
 }
 
-// useRepairedStates replaces each repairable voter directory with its state after a log replay, so that it is
+// useRepairedStates replaces each repairable directory of a member with its state after a log replay, so that it is
 // ranked by the data it can recover. Directories of running members are skipped, because their logs are still
 // changing.
 func (p *planner) useRepairedStates() {
 	for i, s := range p.Sources {
 		r := s.repaired
-		if r == nil || r.Role != Voter || r.method > forceNew && r.replay.DropsDatabase {
+		if r == nil || r.method != restoreOwnData {
 			continue
 		}
 		if m := p.Facts.Member(r.id); m == nil || m.Status == nil {
@@ -56,9 +56,8 @@ func (p *planner) useRepairedStates() {
 	}
 }
 
-// preferNormalStart chooses a normal start instead of a recovery if the chosen member is the only voter,
-// unless the operator passed --use.
-func (p *planner) preferNormalStart() {
+// takeMembersFromLog uses the member list in the chosen source's log if no database has one.
+func (p *planner) takeMembersFromLog() {
 	s := p.chosen
 	if s.dir == nil {
 		return
@@ -70,9 +69,6 @@ func (p *planner) preferNormalStart() {
 	if p.members() == nil && !slices.ContainsFunc(s.dir.Log.Members, unnamed) {
 		s.members = s.dir.Log.Members
 	}
-	if p.Use == "" && s.isIntactVoter() && s.isSoleVoter() {
-		s.method = startSoleVoter
-	}
 }
 
 // replaysRestoreQuorum reports whether repairing the damaged members is enough to give the old cluster a quorum again.
@@ -81,7 +77,7 @@ func (p *planner) replaysRestoreQuorum() bool {
 	switch voters := len(intact) + len(others); {
 	case p.Use != "", len(p.Members) > 0, len(p.sourcesToReplay()) == 0:
 		return false
-	case voters == 1 && (p.chosenIsOutsideDataDir() || p.chosen.replay == nil): // The regular steps handle this, as they can move a copy into place.
+	case voters == 1 && (p.chosenIsOutsideDataDir() || p.chosen.replay == nil): // The regular steps handle this, as they can restore a copy.
 		return false
 	default:
 		return len(intact) >= cluster.QuorumSize(voters) && p.votersAreCurrent()
@@ -162,10 +158,7 @@ func (p *planner) adviseReplay() {
 		case s.packedBackup != nil:
 			p.addNote(outline, fmt.Sprintf("First unpack %v, and run this command again with that file: "+
 				"etcd can replay the log in %v onto it, which keeps the later writes.", s.packedBackup, s))
-		case s.repaired != nil && s.Role == Learner && s.dir.Log.Commit > *p.chosen.Index:
-			p.addNote(outline, fmt.Sprintf("The log in %v has later writes, which etcd can replay. "+
-				"First run sudo etcd-monitor diagnose on that member's host and follow its repair steps. Then run this command again.", s))
-		case s.replay != nil && s.isIntactVoter() && !s.isSoleVoter():
+		case s.replay != nil && s.isIntactVoter() && !s.dir.IsSoleVoter():
 			p.addNote(outline, fmt.Sprintf("%s can come back with all its writes, because etcd can replay its log. For steps that keep every member, "+
 				"give the directories of a majority (--data-dir), or run sudo etcd-monitor diagnose on each host.", s.Member))
 		}

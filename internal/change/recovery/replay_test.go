@@ -32,17 +32,17 @@ func replayable(cuts bool) circumstance {
 }
 
 func TestPlanPrefersLogReplayToNewCluster(t *testing.T) {
-	const keeps = "Nothing|a.snap|Count the keys|!" + forces + "|!etcdutl|!member add"
+	const keeps = "Nothing|a.snap|Count the keys|!" + restores + "|!member add"
 	whole, cut := replayable(false), replayable(true)
 	plans{
 		"a majority":         {given(directory(1, 50, logs("/a")), whole, directory(2, 50), whole), keeps + "|On m1|On m2|On m3, start"},
 		"beside one that is": {given(runs(1, 50), directory(2, 50), whole), keeps},
-		"a copy of the only": {given(directory(1, 50, among(1)), whole), keeps + "|puts /d1 in place"},
-		"a minority":         {given(saved(40), directory(1, 50), whole), "uses /d1|can come back|a.snap|" + forces},
+		"a copy of the only": {given(directory(1, 50, among(1)), whole), "Nothing|a.snap|new cluster from /d1|!member add"},
+		"a minority":         {given(saved(40), directory(1, 50), whole), "uses /d1|can come back|a.snap|" + restores},
 		"old copies":         {given(saved(60), directory(1, 50), whole, directory(2, 50)), "uses b.db|!Nothing"},
-		"a log that is cut":  {given(directory(1, 50), cut, directory(2, 40)), "!Nothing|cut the log off|" + forces},
-		"the operator's":     {given(directory(1, 50), whole, directory(2, 50), use("/d1")), "a.snap|" + forces},
-		"merely stopped":     {given(directory(1, 50, among(1), crashed)), "as usual|diagnose|!etcdutl|!" + forces},
+		"a log that is cut":  {given(directory(1, 50), cut, directory(2, 40)), "!Nothing|\"cuts\":true|" + restores},
+		"the operator's":     {given(directory(1, 50), whole, directory(2, 50), use("/d1")), "a.snap|" + restores},
+		"merely stopped":     {given(directory(1, 50, among(1), crashed)), "as usual|diagnose"},
 	}.check(t)
 }
 
@@ -50,8 +50,8 @@ func TestPlanPrefersLogReplayToNewCluster(t *testing.T) {
 type damage struct {
 	name, script string
 	// restored begins the log with a restore, and long gives it a second file.
-	restored, long, backup, forced bool
-	lost                           int // keys; -1 if the log must not be replayed
+	restored, long, backup bool
+	lost                   int // keys; -1 if the log must not be replayed
 }
 
 const (
@@ -72,8 +72,6 @@ var damages = []damage{
 	{name: "backup and log", script: "rm snap/db", restored: true, backup: true},
 	{name: "damaged old log", script: "yes | dd of=$(ls wal/*.wal | head -1) bs=1 seek=900 count=99 conv=notrunc", long: true},
 	{name: "no database and no old log", script: "rm snap/db wal/0000000000000000-*", long: true, lost: -1},
-	{name: "older database, forced", script: older, forced: true},
-	{name: "no database, forced", script: "rm snap/db", forced: true},
 }
 
 func TestLogReplayRepairsDamagedMember(t *testing.T) {
@@ -83,26 +81,25 @@ func TestLogReplayRepairsDamagedMember(t *testing.T) {
 }
 
 func TestSoakLogReplayRepairsDamagedMember(t *testing.T) {
-	suite.Soak(t, "repairs 52 members")
+	suite.Soak(t, "repairs 88 members")
 	replays(t, damages, "3.4", "3.5", "3.6", "3.7")
 }
 
 func replays(t *testing.T, damages []damage, releases ...string) {
 	for _, release := range releases {
 		for _, d := range damages {
-			t.Run(release+" "+d.name, func(t *testing.T) {
-				t.Parallel()
-				o := etcdtest.Options{Members: 1, ExtraFlags: []string{"--snapshot-count=15", "--max-snapshots=0"}}
-				if release != "3.7" {
-					o.Binary = etcdtest.Binary(t, release)
-				}
-				d.repair(t, etcdtest.New(t, o))
-			})
+			for way, isNewCluster := range map[string]bool{"in place": false, "as a new cluster": true} {
+				t.Run(release+" "+d.name+" "+way, func(t *testing.T) {
+					t.Parallel()
+					o := etcdtest.Options{Members: 1, ExtraFlags: []string{"--snapshot-count=15", "--max-snapshots=0"}}
+					d.repair(t, onRelease(t, release, o), isNewCluster)
+				})
+			}
 		}
 	}
 }
 
-func (d damage) repair(t *testing.T, c *etcdtest.Cluster) {
+func (d damage) repair(t *testing.T, c *etcdtest.Cluster, isNewCluster bool) {
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	m := c.Member(0)
@@ -175,7 +172,11 @@ func (d damage) repair(t *testing.T, c *etcdtest.Cluster) {
 		return
 	}
 
-	plan := Plan(given(func(r *Request) { r.Files, r.Site = files.Sources, platform.Site{DataDir: m.DataDir(), PlanID: "1"} }))
+	request := given(func(r *Request) { r.Files, r.Site = files.Sources, platform.Site{DataDir: m.DataDir(), PlanID: "1"} })
+	if isNewCluster {
+		request.Use = m.DataDir()
+	}
+	plan := Plan(request)
 	runSteps := func() {
 		t.Helper()
 		for _, entry := range plan.Steps {
@@ -186,11 +187,7 @@ func (d damage) repair(t *testing.T, c *etcdtest.Cluster) {
 	}
 
 	runSteps() // The platform is unknown, so they leave it to the test to start etcd.
-	if d.forced {
-		etcdtest.OK(t, m.RestartForceNewCluster(ctx))
-	} else {
-		etcdtest.OK(t, m.Restart(ctx))
-	}
+	etcdtest.OK(t, m.Restart(ctx))
 	has(60 - d.lost)
 
 	put(60, 61)

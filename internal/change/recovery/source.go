@@ -36,9 +36,7 @@ const (
 type recoveryMethod int
 
 const (
-	startSoleVoter     recoveryMethod = iota // start the only voter as usual
-	forceNew                                 // start the member with --force-new-cluster
-	restoreOwnDatabase                       // restore the member's database on its own machine
+	restoreOwnData     recoveryMethod = iota // restore the member's database and log on its own machine
 	restoreOnAllVoters                       // restore the database on all voting members
 	unusable
 )
@@ -51,8 +49,8 @@ type Source struct {
 	Member    string `json:"member,omitempty"`
 	Role      Role   `json:"role,omitempty"`
 	ClusterID string `json:"cluster_id,omitempty"`
-	// Revision is the revision of the source's database. If Replays is set, etcd applies further writes from
-	// the log when it starts.
+	// Revision is the revision of the source's database. If Replays is set, a recovery applies further writes
+	// from the log.
 	Revision *int64 `json:"revision"`
 	Replays  bool   `json:"replays_log"`
 	// Index is the last raft entry that a recovery from this source keeps. It is nil if the source is unusable.
@@ -89,14 +87,13 @@ func runningSources(f *ops.Facts) (sources []*Source) {
 			continue
 		}
 
-		// A responding member syncs its log when it is stopped, so --force-new-cluster is safe for it.
 		s := &Source{
 			Name: m.Label, Kind: RunningMember, Member: m.Label, Role: Voter, ClusterID: st.ClusterID.String(),
 			Revision: st.Revision.Ptr(), Index: st.RaftIndex.Ptr(),
-			method: forceNew, id: m.ID, term: st.Term, members: f.List,
+			method: restoreOwnData, id: m.ID, term: st.Term, members: f.List,
 		}
 		if m.Learner || st.IsLearner {
-			s.Role, s.method, s.Index = Learner, restoreOwnDatabase, st.Applied.Ptr()
+			s.Role = Learner
 		}
 
 		if applied, known := st.Applied.Get(); known && st.RaftIndex.OK && st.Revision.OK {
@@ -125,34 +122,11 @@ func directorySource(name string, d *datadir.Directory) *Source {
 	}
 	s.Role = roleAfterReplay(d, s.members)
 
-	switch {
-	case d.Damage != "" || s.Role == Unlisted:
-	case s.Role == Voter && canForceNewCluster(d):
-		s.method, s.Index = forceNew, new(max(d.Log.Commit, s.appliedIndex))
+	if d.Damage == "" && s.Role != Unlisted {
+		s.method, s.Index = restoreOwnData, new(d.LastCommitted())
 		s.Replays = d.Start > s.appliedIndex || len(s.writesAfter(*s.Index)) < len(d.Log.Writes)
-	case d.Database != nil:
-		s.method = restoreOwnDatabase
-	}
-
-	// A sole voter commits its entire log when it starts normally. Every other recovery method discards the
-	// end of the log.
-	if s.isIntactVoter() && s.isSoleVoter() && len(s.writesAfter(*s.Index)) > 0 {
-		s.method, s.Index, s.Replays = startSoleVoter, &d.Log.Last, true
 	}
 	return s
-}
-
-// isSoleVoter reports whether the directory's member is the only voter and its log contains no pending
-// membership change.
-func (s *Source) isSoleVoter() bool {
-	otherVoter := func(m cluster.ListedMember) bool { return !m.IsLearner && m.ID != s.id }
-	members, settled := s.members, s.appliedIndex
-	if s.appliedIndex == 0 { // The database has applied nothing, so take the members from the log.
-		members, settled = s.dir.Log.Members, s.dir.Log.Commit
-	}
-
-	ofMembers := func(w datadir.Write) bool { return w.Member != 0 && w.Index > settled }
-	return !slices.ContainsFunc(members, otherVoter) && !slices.ContainsFunc(s.dir.Log.Writes, ofMembers)
 }
 
 // roleAfterReplay returns the role that the directory's member will have after replaying its log.
@@ -180,16 +154,6 @@ func roleAfterReplay(d *datadir.Directory, members []cluster.ListedMember) (role
 		}
 	}
 	return role
-}
-
-// canForceNewCluster reports whether --force-new-cluster is known to be safe on a voter's data directory.
-//
-// The flag truncates the log at the commit index recorded in the log. After a crash, the database is usually
-// ahead of that index. The member then skips new writes, and members that join never receive the truncated
-// entries. Since 3.5.22 and 3.6.1, etcd keeps all entries that the database has applied (etcd pull requests
-// 20339 and 20071), but a data directory does not record the patch release.
-func canForceNewCluster(d *datadir.Directory) bool {
-	return d.Database == nil || d.Database.Applied <= d.Log.Commit || cluster.VersionAtLeast(d.Database.Version, 3, 7, 0)
 }
 
 // setDatabase fills in the source from its database. It sets the method to restoreOnAllVoters, which is possible

@@ -52,16 +52,15 @@ func (p *planner) addSteps() {
 		}
 	}
 
-	isNative := platform.HasOwnProcedures(p.Site)
-	p.RunsEtcdutl = !isNative && p.chosen.method >= restoreOwnDatabase
 	if p.chosen.method == restoreOnAllVoters {
+		p.compareWithTarget(p.Voters)
 		p.Restore = &Restore{File: p.chosen.file, Members: p.Voters, Quorum: p.quorum(), Ctl: p.ctlAfterRestore()}
 		return
 	}
 
 	notes := len(p.Steps)
 	p.rebuildFromSurvivor() // It also settles the members.
-	if isNative {
+	if platform.HasOwnProcedures(p.Site) {
 		p.Steps = append(p.Steps[:notes], p.ownProcedure()...)
 	}
 }
@@ -107,8 +106,6 @@ func (p *planner) adviseRestart() {
 	voters := len(intact) + len(others)
 
 	switch quorum := cluster.QuorumSize(voters); {
-	case p.chosen.method == startSoleVoter: // The plan itself is a normal restart.
-		p.addNote("note that a normal start is enough", "There is no need to create a new cluster."+diagnoseHint)
 	case len(intact) >= quorum && p.votersAreCurrent():
 		p.addNote(outline, fmt.Sprintf("The data of %s is intact, which is enough for a quorum. First try to start etcd there as usual, "+
 			"at the old peer addresses: that also keeps what is only in the logs. Continue only if that is impossible."+diagnoseHint,
@@ -140,11 +137,14 @@ func (p *planner) newMembers() ([]backup.Member, *Source) {
 	return nil, nil
 }
 
-// rebuildFromSurvivor adds the steps that start the chosen member as a single-member cluster and then add the other
+// rebuildFromSurvivor adds the steps that restore the chosen member as a single-member cluster and then add the other
 // members back.
 func (p *planner) rebuildFromSurvivor() {
 	s, members := p.chosen, p.Voters
 	listed := cluster.FindMember(p.members(), s.id)
+	if listed.ID == 0 && s.dir != nil {
+		listed = cluster.FindMember(s.dir.Log.Members, s.id)
+	}
 
 	self := backup.Member{Name: listed.Name, PeerURLs: listed.PeerURLs}
 	if self.Name == "" && len(p.Members) > 0 { // No source has the member's name, so use the first in --initial-cluster.
@@ -155,45 +155,38 @@ func (p *planner) rebuildFromSurvivor() {
 	} else if len(p.Members) > 0 {
 		p.refuse(fmt.Sprintf("--initial-cluster must include %s, the member that the new cluster is created from", s.Member))
 	}
-	if s.method == restoreOwnDatabase && len(self.PeerURLs) == 0 {
+	if len(self.PeerURLs) == 0 && !platform.HasOwnProcedures(p.Site) {
 		p.refuse(fmt.Sprintf("cannot restore %s because it is not in any source's member list: "+
 			"pass its data directory with --data-dir, even if it is running, or list it first in --initial-cluster", s.Member))
 	}
 
-	if len(p.members()) != 1 || len(members) > 0 {
-		p.checkEtcdutlFirst()
+	// The survivor's data comes from the old cluster, so that is no bystander even if all addresses change.
+	p.compareWithTarget(append([]backup.Member{self}, members...))
+	if p.Target.IsBystander() {
+		p.Target, p.TargetFrom = nil, nil
+	}
+
+	if hasOthers := len(p.members()) != 1 || len(members) > 0 || len(p.Target.Witnesses()) > 0; hasOthers {
 		p.stopOthers()
 	}
 
 	endpoints, note := p.endpointsAfterMove(listed, self)
 	ctl := p.Facts.Ctl(endpoints)
-	member, clusterID := s.id.String(), s.ClusterID
-	switch s.method {
-	case startSoleVoter:
-		p.startNormally()
-	case forceNew:
-		p.forceNewCluster()
-	default:
-		self.Name = cmp.Or(self.Name, s.Member)
-		p.restoreNewCluster(self)
-		member = display.ShellQuote(self.Name) // Identify the member by name, because a restore changes its ID.
-		clusterID = p.ownRestore(self).ClusterID()
-	}
-
+	self.Name = cmp.Or(self.Name, s.Member)
+	p.restoreSurvivor(self)
 	p.checkData(ctl, note)
-	if s.method != restoreOwnDatabase {
-		p.removeLearners(ctl)
-	}
-	p.updatePeerURLs(ctl, member, self)
 	p.rejoinOtherVoters(ctl, members)
 
 	// The survivor votes in the new cluster even if it was a learner.
-	self.Name = cmp.Or(self.Name, s.Member)
 	p.Founder = self.Name
 	if len(p.Voters) > 0 {
 		p.Voters = append([]backup.Member{self}, members...)
 	}
-	p.Steps = append(p.Steps, p.lastEntry(ctl, p.expected(clusterID)))
+
+	expected := p.expected(p.ownRestore(self).ClusterID())
+	expected.Revision = max(expected.Revision, p.RaiseTo)
+	expected.Former = p.Target.Witnesses()
+	p.Steps = append(p.Steps, p.lastEntry(ctl, expected))
 }
 
 // expected describes a cluster whose members have started with the chosen source's data.
@@ -267,44 +260,12 @@ func (p *planner) checkData(ctl, note string) {
 	if revision := p.chosen.Revision; revision != nil {
 		text += fmt.Sprintf(": the revision must be at least %d", *revision)
 	}
-	if !p.losesNothing() && !p.raisesRevision() {
+	if !p.losesNothing() && p.RaiseTo == 0 {
 		text += ". Then restart programs that watch keys, such as those of Kubernetes, because they may have seen later revisions"
 	}
 
 	p.addCtl("shows the keys and the revision; changes nothing", text+"."+note,
 		ctl+` get "" --prefix --keys-only --limit=20`, ctl+` get "" --prefix --count-only -w fields`)
-}
-
-// removeLearners adds steps that remove the old learners so that other members can join, because etcd allows
-// only one learner by default. Only etcd 3.4 and early 3.5 releases keep learners after --force-new-cluster.
-func (p *planner) removeLearners(ctl string) {
-	for _, m := range p.members() {
-		if m.IsLearner && m.ID != p.chosen.id {
-			name := labelOf(m)
-			p.Steps = append(p.Steps, step.Entry{
-				Outline: step.ThisMachine + ": takes " + name + " off the member list",
-				Text:    "Remove the learner " + name + " if the list still has it.",
-				Step: &step.Step{
-					Do: step.RemoveLearner, Ctl: ctl, Commands: []string{ctl + " member remove " + m.ID.String()},
-					Member: step.Member{Name: name, IDs: []step.ID{step.ID(m.ID)}},
-				},
-			})
-		}
-	}
-}
-
-func (p *planner) updatePeerURLs(ctl, member string, self backup.Member) {
-	update := fmt.Sprintf("%s member update %s --peer-urls=%s", ctl, member, peerURLs(self))
-	outline := "sets the peer URL of " + p.chosen.Member + " in the member list"
-
-	switch {
-	case len(self.PeerURLs) == 0:
-	case len(p.Members) == 0:
-		p.addCtl(outline+", if it has changed", "If members have new peer addresses, replace the old ones in this command and the next, "+
-			"or print the steps again with --initial-cluster. Otherwise, skip this step.", update)
-	case p.chosen.method != restoreOwnDatabase: // A restore already sets the peer URLs.
-		p.addCtl(outline, "Give "+p.chosen.Member+" its peer address.", update)
-	}
 }
 
 // rejoinOtherVoters adds the steps that rejoin the other voting members one at a time, each with an empty data directory.

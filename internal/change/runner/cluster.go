@@ -8,7 +8,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// This file has the actions that change the member list of the new cluster. ctl brings the checks for that.
+// This file has the action that changes the member list of the new cluster. ctl brings the checks for that.
 
 // ctlFlags returns the flags of a command that is ctl without a subcommand.
 func (r *run) ctlFlags(command string) ([]string, error) {
@@ -44,17 +44,6 @@ func (r *run) join() error {
 	}
 	if slices.ContainsFunc(r.list, hasJoined) {
 		return alreadyDone(r.Member.Name + " is a voting member of the new cluster.")
-	}
-
-	r.willChangeMembers()
-	return nil
-}
-
-// removeLearner removes a learner that --force-new-cluster has kept, as it does in etcd 3.4 and early 3.5.
-func (r *run) removeLearner() error {
-	isListed := slices.ContainsFunc(r.list, func(m cluster.ListedMember) bool { return slices.Contains(r.Member.IDs, step.ID(m.ID)) })
-	if len(r.list) > 0 && !isListed { // Without a list, ctl says what is wrong.
-		return outcome("The step has succeeded: the member list does not have " + r.Member.Name + ".")
 	}
 
 	r.willChangeMembers()

@@ -19,11 +19,12 @@ const (
 	quorumIsLost   = "QUORUM_IS_LOST"
 	machineIsRight = "MACHINE_IS_RIGHT"
 	dataDirIsRight = "DATA_DIR_IS_RIGHT"
+	v2KeysMayGo    = "V2_KEYS_MAY_GO"
 )
 
 // TakesValue reports whether a step may have an argument NAME=VALUE with the given name.
 func TakesValue(name string) bool {
-	return slices.Contains([]string{quorumIsLost, machineIsRight, dataDirIsRight}, name) || slices.Contains(placeholders, name)
+	return slices.Contains([]string{quorumIsLost, machineIsRight, dataDirIsRight, v2KeysMayGo}, name) || slices.Contains(placeholders, name)
 }
 
 // requireConfirmation fails with the doubt, unless the operator has given name the value. claim is what that asserts.

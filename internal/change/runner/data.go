@@ -16,24 +16,29 @@ import (
 
 // This file has the checks and changes of data that several actions share.
 
-// willMoveAside queues the move of the member directory, which takes the given bytes by then. The data directory itself
-// stays, with its owner, because it may be a mount point.
-func (r *run) willMoveAside(bytes int64) {
+// willMoveAside queues the move of the member directory, and returns the directory that will hold it. The data
+// directory itself stays, with its owner, because it may be a mount point.
+func (r *run) willMoveAside() (into string) {
+	if r.isBlocked() { // An earlier step has moved the data, and the file in its place is not worth keeping.
+		return ""
+	}
+
 	member := r.dir + "/member"
 	r.room.release(filepath.Dir(r.dir), usedBytes(r.dir+".old.part"))
 	r.room.release(r.dir, usedBytes(member+".copied-aside"))
-	r.room.move(r.dir, bytes)
-	r.willSetAside(member, r.dir+".old", bytes > 0)
+	r.room.move(r.dir, usedBytes(member))
+	return r.willSetAside(member, r.dir+".old", false)
 }
 
-// willSetAside queues the move of a path into a new directory whose name begins with prefix. It does not mention a path
-// that is missing, unless an earlier change will create it.
-func (r *run) willSetAside(path, prefix string, isExpected bool) {
+// willSetAside queues the move of a path into a new directory whose name begins with prefix, and returns that. It does
+// not mention a path that is missing, unless an earlier change may create it.
+func (r *run) willSetAside(path, prefix string, isExpected bool) (into string) {
 	into, what := freeName(prefix), ""
 	if isExpected || exists(path) {
 		what = "move " + path + " aside, into " + into
 	}
 	r.will(what, func() error { return moveAside(r.ctx, path, into) })
+	return into
 }
 
 // willKeepCopy queues a copy of dir, which takes the given bytes by then, beside the data directory.

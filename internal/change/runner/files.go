@@ -256,11 +256,21 @@ func giveToOwnerOf(model, path string) error {
 	if err != nil {
 		return err
 	}
+	user, group := ownerOf(info)
+	return giveAllTo(user, group, path)
+}
+
+// giveAllTo is like giveTo, for a path and all that is below it.
+func giveAllTo(user, group int, path string) error {
+	if os.Geteuid() != 0 {
+		return nil
+	}
+
 	return filepath.WalkDir(path, func(below string, _ fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
-		return giveTo(info, below)
+		return os.Lchown(below, user, group)
 	})
 }
 

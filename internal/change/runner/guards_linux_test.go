@@ -7,7 +7,6 @@ import (
 	"maps"
 	"os"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
@@ -15,7 +14,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/look"
-	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
 func prepareM1(m *machine) step.Step { return m.restore().prepare[1] }
@@ -70,16 +68,15 @@ func TestStepsRefuseOnlyAnotherMembersMachine(t *testing.T) {
 		platforms  []platform.Name
 		placements []placement
 	}{
-		"prepare":      {step: prepareM1, platforms: plain, placements: forRestore},
-		"retire":       {step: retire, platforms: plain[:1], placements: []placement{{data: 2, addresses: []int{2}, refusal: "m2", confirmable: true}, {data: 2}, {data: 4, addresses: []int{2}}}},
-		"force":        {step: (*machine).force, platforms: plain, placements: append(slices.Clip(notOfM1), clone)},
-		"from a copy":  {step: (*machine).forceFromCopy, platforms: plain[:1], placements: []placement{{data: 2, copy: 2, refusal: "m2"}, {copy: 1}, {copy: 1, data: 9, addresses: []int{1}}}},
-		"own database": {step: (*machine).restoreOwn, platforms: plain[:1], placements: append(slices.Clip(notOfM1), clone)},
-		"repair":       {step: (*machine).repair, platforms: plain[:1], placements: notOfM1},
-		"empty":        {step: (*machine).empty, platforms: plain, placements: ofM1},
-		"reset":        {step: part(2), platforms: rancher, placements: append(slices.Clip(notOfM1), clone)},
-		"rejoin":       {step: part(3), platforms: rancher, placements: ofM1},
-		"OpenShift":    {step: part(1), platforms: []platform.Name{platform.OpenShift}, placements: notOfM1},
+		"prepare":     {step: prepareM1, platforms: plain, placements: forRestore},
+		"retire":      {step: retire, platforms: plain[:1], placements: []placement{{data: 2, addresses: []int{2}, refusal: "m2", confirmable: true}, {data: 2}, {data: 4, addresses: []int{2}}}},
+		"found":       {step: (*machine).found, platforms: plain, placements: append(slices.Clip(notOfM1), clone)},
+		"from a copy": {step: (*machine).foundFromCopy, platforms: plain[:1], placements: []placement{{data: 2, copy: 2, refusal: "m2"}, {copy: 1}, {copy: 1, data: 9, addresses: []int{1}}}},
+		"repair":      {step: (*machine).repair, platforms: plain[:1], placements: notOfM1},
+		"empty":       {step: (*machine).empty, platforms: plain, placements: ofM1},
+		"reset":       {step: part(2), platforms: rancher, placements: append(slices.Clip(notOfM1), clone)},
+		"rejoin":      {step: part(3), platforms: rancher, placements: ofM1},
+		"OpenShift":   {step: part(1), platforms: []platform.Name{platform.OpenShift}, placements: notOfM1},
 	} {
 		for _, on := range c.platforms {
 			for _, p := range c.placements {
@@ -144,13 +141,13 @@ func TestMachineThatGaveUpItsNameCanBeRetired(t *testing.T) {
 
 // Behind NAT, or after a rollback of the virtual machine, only the data shows that it is a clone.
 func TestEarlierCopyOfTheSurvivorNeedsConfirmation(t *testing.T) {
-	for name, build := range map[platform.Name]func(*machine) step.Step{platform.Systemd: (*machine).force, platform.Kubeadm: (*machine).restoreOwn} {
+	for _, name := range []platform.Name{platform.Systemd, platform.Kubeadm} {
 		onMachine(t, name, func(m *machine) {
 			m.is(1)
 			m.write(m.etcdDir+"/member/wal/"+firstLog, logOf(1, seenIndex-1))
 
-			m.confirm(m.refuses(build(m), "ends at raft entry 49, and the plan has seen entry 50"))
-			m.do(build(m))
+			m.confirm(m.refuses(m.found(), "ends at raft entry 49, and the plan has seen entry 50"))
+			m.do(m.found())
 		})
 	}
 }
@@ -162,7 +159,7 @@ func TestStepsStopNoMemberOfAWorkingMajority(t *testing.T) {
 	led := func(id int) look.Standing { return look.Standing{ID: cluster.ID(id), HasLeader: true} }
 
 	withPeer := func(m *machine) step.Step { s := m.empty(); s.Quorum.Peers = []string{clientURL(9)}; return s }
-	alsoAsPeer := func(m *machine) step.Step { s := m.force(); s.Quorum.Peers = []string{clientURL(2)}; return s }
+	alsoAsPeer := func(m *machine) step.Step { s := m.found(); s.Quorum.Peers = []string{clientURL(2)}; return s }
 	remote := func(m *machine) step.Step {
 		s := m.part(1)
 		s.Quorum.Idle, s.Needs, s.Commands, s.Attempts = 2, nil, []string{"replace all"}, nil
@@ -201,8 +198,8 @@ func TestStepsStopNoMemberOfAWorkingMajority(t *testing.T) {
 		"the others are restored":        {step: swap, member: 1, said: standings{2: led(restoredID)}, want: goesOn},
 		"k3s has its quorum again":       {on: platform.K3s, step: part(3), member: 2, said: standings{1: led(1), 3: led(3)}, want: asks},
 		"its unit runs on other data":    {step: (*machine).empty, member: 2, answers: map[string]string{"systemctl show -p ActiveState etcd": "ActiveState=active"}, want: asks},
-		"the survivor is stopped":        {step: (*machine).force, member: 1, want: goesOn},
-		"a second cluster":               {step: (*machine).force, member: 1, said: standings{2: led(2)}, want: refuses},
+		"the survivor is stopped":        {step: (*machine).found, member: 1, want: goesOn},
+		"a second cluster":               {step: (*machine).found, member: 1, said: standings{2: led(2)}, want: refuses},
 		"it is in the settings too":      {step: alsoAsPeer, member: 1, said: standings{2: led(2)}, want: refuses},
 		"a second cluster of k3s":        {on: platform.K3s, step: ownReset, member: 1, said: standings{2: led(2)}, want: refuses},
 		"k3s rejoins the survivor":       {on: platform.K3s, step: part(3), member: 2, said: standings{1: led(1)}, want: goesOn},
@@ -253,13 +250,11 @@ func TestStepsCheckBeforeTheyStopEtcd(t *testing.T) {
 		"no backup":       {step: prepareM1, spoil: func(m *machine) { must(m.t, os.Remove(m.path("b.db"))) }, refusal: "Copy it from the machine"},
 		"another backup":  {step: prepareM1, spoil: func(m *machine) { m.write("b.db", "newer"); m.write("b.db.kept.~1~", "") }, refusal: "b.db.kept.~2~"},
 		"no room":         {step: func(m *machine) step.Step { s := prepareM1(m); s.Backup.Size = 1 << 50; return s }, spoil: stopped, refusal: "bytes are needed"},
-		"no etcdutl":      {step: (*machine).restoreOwn, spoil: func(m *machine) { m.broken = "etcdutl" }, refusal: "etcdutl is not in PATH"},
-		"an old etcdutl":  {step: prepareM1, spoil: func(m *machine) { m.answers["etcdutl help snapshot restore"] = "usage" }, refusal: "too old"},
-		"no systemctl":    {step: (*machine).force, spoil: func(m *machine) { m.broken = "systemctl" }, refusal: "systemctl was not found"},
-		"no service":      {on: platform.Compose, step: (*machine).force, spoil: func(m *machine) { clear(m.options.Values) }, refusal: "SERVICE=..."},
+		"no systemctl":    {step: (*machine).found, spoil: func(m *machine) { m.broken = "systemctl" }, refusal: "systemctl was not found"},
+		"no service":      {on: platform.Compose, step: (*machine).found, spoil: func(m *machine) { clear(m.options.Values) }, refusal: "SERVICE=..."},
 		"stopped by hand": {on: platform.Pod, step: prepareM1, spoil: func(*machine) {}, refusal: "Do this by hand, and repeat the step: Stop its pod"},
 		"other files":     {step: (*machine).repair, spoil: func(m *machine) { m.write(m.etcdDir+"/member/wal/"+firstLog, logOf(1, 51)) }, refusal: "not the files"},
-		"a separate log": {step: (*machine).force, refusal: "move its --wal-dir", spoil: func(m *machine) {
+		"a separate log": {step: (*machine).found, refusal: "move its --wal-dir", spoil: func(m *machine) {
 			m.define("etcd", m.etcdDir, 1).Site.WALDir = m.path("wal")
 			m.write("wal/"+firstLog, "")
 		}},
@@ -270,16 +265,7 @@ func TestStepsCheckBeforeTheyStopEtcd(t *testing.T) {
 		"its disk is not mounted": {step: prepareM1, refusal: "/data is in /etc/fstab, but is not mounted", spoil: func(m *machine) {
 			m.define("etcd", m.etcdDir, 1).Data.NotMounted = "/data"
 		}},
-		"the flag in the unit": {step: (*machine).force, refusal: "remove --force-new-cluster", spoil: func(m *machine) {
-			m.define("etcd", m.etcdDir, 1).Settings = host.NewSettings([]host.Word{{Text: "--force-new-cluster=false"}}, nil)
-		}},
-		"a file that cannot be edited": {step: (*machine).force, refusal: "Set force-new-cluster: true there", spoil: func(m *machine) {
-			m.define("etcd", m.etcdDir, 1).Settings = host.NewSettings([]host.Word{{Text: "--config-file=etcd.json"}}, nil)
-		}},
-		"a manifest without a command": {on: platform.Kubeadm, step: (*machine).force, refusal: "cannot add a flag", spoil: func(m *machine) {
-			m.write(m.site.Manifest, "args:\n# - --force-new-cluster\n- --name=a\n")
-		}},
-		"another step at once": {step: (*machine).force, refusal: "another step is working", spoil: func(m *machine) {
+		"another step at once": {step: (*machine).found, refusal: "another step is working", spoil: func(m *machine) {
 			dir, err := os.Open(m.etcdDir)
 			must(m.t, err)
 			m.t.Cleanup(func() { must(m.t, dir.Close()) })
@@ -324,7 +310,7 @@ func TestMachineThatGotTwoMembersStepsTakesEitherAgain(t *testing.T) {
 
 		m.refuses(plan.swap, "no restored data is waiting")
 		m.do(plan.prepare[2], plan.swap)
-		if last := m.ran[len(m.ran)-2]; !strings.Contains(last, "--name m2") {
+		if last := m.ran[len(m.ran)-2]; last != "restore m2" {
 			m.t.Error(m.ran)
 		}
 	})
@@ -404,4 +390,20 @@ func TestDiscardLeavesDataThatTheReportHasNotSeen(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestRehearsalRefusesTheMachinesOfTheRunningCluster(t *testing.T) {
+	onMachine(t, platform.Systemd, func(m *machine) {
+		s := m.restore(func(r *snapshot.Restore) {
+			r.Members = r.Members[:1]
+			r.Members[0].PeerURLs = []string{peerURL(9)}
+			r.Target = &snapshot.Target{Members: listed(1, 2, 3)}
+		}).prepare[1]
+
+		m.is(1)
+		m.refuses(s, "looks like the machine of m1")
+
+		m.addresses = []int{9} // The rehearsal has a copy of the disk.
+		m.do(s)
+	})
 }

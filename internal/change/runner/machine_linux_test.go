@@ -25,6 +25,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/datadir"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/local"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/look"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -35,7 +36,7 @@ import (
 // The drills use real etcd. Member n has the ID n, the name mn and the address 192.0.2.n. m1 is the survivor.
 
 const (
-	restoredID = 77 // of the data that etcdutl writes
+	restoredID = 77 // of the data that a restore writes
 	joinedID   = 88 // of the data that etcd creates if it has none
 	seenIndex  = 50 // the raft index of the data that the plan has examined
 	pod        = "command:\n- etcd\n"
@@ -57,7 +58,6 @@ type machine struct {
 	// turn orders the kubelet's changes before what a step or a test sees of the machine afterwards.
 	turn     sync.Mutex
 	database *os.File // locked while etcd runs
-	forced   int      // the number of starts with --force-new-cluster
 	ran      []string
 	options  Options
 }
@@ -196,12 +196,6 @@ func (m *machine) start() {
 		m.writeData(m.etcdDir, joinedID)
 	}
 
-	dropIn := m.read("run/etcd.service.d/zzz-force-new-cluster.env")
-	if strings.Contains(m.read(m.site.Manifest)+m.read("etcd.yml")+strings.ToLower(strings.ReplaceAll(dropIn, "_", "-")), "force-new-cluster") {
-		m.forced++
-		m.standings[1] = look.Standing{ID: 1, HasLeader: true}
-	}
-
 	var err error
 	m.database, err = os.OpenFile(m.etcdDir+"/member/snap/db", os.O_CREATE|os.O_RDONLY, 0o600)
 	must(m.t, err)
@@ -261,10 +255,6 @@ func (m *machine) output(_ context.Context, words []string) (string, error) {
 	switch {
 	case m.answers[command] != "":
 		return m.answers[command], nil
-	case command == "etcdutl help snapshot restore":
-		return "--mark-compacted", nil
-	case strings.HasPrefix(command, "systemctl show -p Id"):
-		return "Id=etcd.service", nil
 	case strings.HasPrefix(command, "systemctl show -p ActiveState") && m.database != nil:
 		return "ActiveState=active", nil
 	}
@@ -283,8 +273,6 @@ func (m *machine) run(_ context.Context, words []string, _ ...*os.File) error {
 		m.stop()
 	case strings.HasPrefix(command, "systemctl start"), strings.HasPrefix(command, "docker compose up"):
 		m.start()
-	case strings.HasPrefix(command, "etcdutl snapshot restore"):
-		m.writeData(words[slices.Index(words, "--data-dir")+1], restoredID)
 	}
 	return nil
 }
@@ -308,7 +296,15 @@ func (m *machine) newRun(s step.Step, out *strings.Builder) *run {
 
 	return &run{
 		ctx: m.t.Context(), Step: s, Options: o,
-		look: func(context.Context) *host.Host { return here }, programs: m, dropIns: m.path("run"),
+		look: func(context.Context) *host.Host { return here }, programs: m,
+		readCommitted: func(memberDir string, _ uint64, _ *step.Replay) (datadir.Committed, error) {
+			_, err := os.Stat(memberDir + "/wal/" + firstLog)
+			return datadir.Committed{Database: memberDir + "/snap/db"}, err
+		},
+		writeData: func(ctx context.Context, data snapshot.MemberData, dir string) error {
+			m.writeData(dir, restoredID)
+			return m.run(ctx, []string{"restore", data.Member.Name})
+		},
 		openData: func() []local.OpenData {
 			defer m.takeTurn()()
 			if m.database == nil {
@@ -451,21 +447,17 @@ func (m *machine) empty() step.Step {
 	return s
 }
 
-func (m *machine) found(method step.Method) step.Step {
+func (m *machine) found() step.Step {
 	s := m.site.Step(step.Found)
-	s.Machines, s.Quorum, s.Survivor = roles().Survivor("all except m1"), quorum(), step.Survivor{Method: method, Index: seenIndex}
+	s.Machines, s.Quorum, s.Survivor = roles().Survivor("all except m1"), quorum(), step.Survivor{Index: seenIndex}
 	return s
 }
 
-func (m *machine) force() step.Step { return m.found(step.ForceNewCluster) }
-
-func (m *machine) forceFromCopy() step.Step {
-	s := m.force()
+func (m *machine) foundFromCopy() step.Step {
+	s := m.found()
 	s.Survivor.Source = m.path("copy/member")
 	return s
 }
-
-func (m *machine) restoreOwn() step.Step { return m.found(step.RestoreDatabase) }
 
 // repair replaces the database with the backup, moves a snapshot aside, and rewrites the end of the log.
 func (m *machine) repair() step.Step {

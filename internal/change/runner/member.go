@@ -54,7 +54,10 @@ func (r *run) discard() error {
 	}
 	r.Yes = r.Yes || mustAsk
 
-	r.willMoveAside(usedBytes(r.dir + "/member"))
+	// The report's next command starts etcd, so no file may block that.
+	r.willRequireExistingCluster()
+	r.willMoveAside()
+	r.will("", r.unblockStart)
 	r.willRun(r.Commands...)
 	return nil
 }
@@ -106,7 +109,7 @@ func (r *run) defragment() error {
 		return fmt.Errorf("%s has the data of member %s, which is not the learner. Run this step only on %s", r.dir, owner, r.Machines.Where)
 	}
 
-	r.check(r.requireEtcdutl)
+	r.check(func() error { return r.requireProgram("etcdutl") })
 	r.room.take(r.dir, r.Bytes)
 	r.willFreeData()
 

@@ -3,7 +3,6 @@ package runner
 import (
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -109,19 +108,4 @@ func (r *run) awaitPodExit() error {
 		return nil
 	}
 	return errors.New("etcd has not stopped. Check that the kubelet is running")
-}
-
-// readManifest returns the content and the mode of etcd's manifest, wherever it is now.
-func (r *run) readManifest() (string, os.FileMode, error) {
-	file := r.manifest()
-	if !exists(file) {
-		file = r.parked(file)
-	}
-
-	info, err := os.Stat(file)
-	if err != nil {
-		return "", 0, err
-	}
-	text, err := os.ReadFile(file)
-	return string(text), info.Mode().Perm(), err
 }

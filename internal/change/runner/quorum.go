@@ -49,8 +49,8 @@ func (r *run) requireLostQuorum() error {
 	return nil
 }
 
-// requireNoOldLeader guards the data of a stopped member. By now, the new cluster may have a quorum, but only the
-// survivor, which is among the step's other machines, keeps its ID there.
+// requireNoOldLeader guards the data of a stopped member. By now, the new cluster may have a quorum. In a platform's
+// own procedure, the survivor keeps its ID there, so the step's other machines do not count.
 func (r *run) requireNoOldLeader() error {
 	survivor := step.IDs(r.Machines.Others...)
 	mustHaveLeft := func(m step.Witness) bool { return !m.IsLearner && !slices.Contains(survivor, m.ID) }
@@ -78,8 +78,10 @@ type answers map[string]look.Standing
 
 func (r *run) askAll(urls []string) answers {
 	q := r.Quorum
-	tls := config.TLS{CAFile: q.CA, CertFile: q.Cert, KeyFile: q.Key, ServerName: q.ServerName, InsecureSkipVerify: q.SkipVerify}
+	return r.askWith(config.TLS{CAFile: q.CA, CertFile: q.Cert, KeyFile: q.Key, ServerName: q.ServerName, InsecureSkipVerify: q.SkipVerify}, urls)
+}
 
+func (r *run) askWith(tls config.TLS, urls []string) answers {
 	found := make([]cluster.Opt[look.Standing], len(urls))
 	var asking sync.WaitGroup
 	for i, url := range urls {

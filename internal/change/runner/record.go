@@ -25,6 +25,10 @@ type record struct {
 	Site step.Site `json:"site"`
 	// IsInSettings is true if etcd's settings have named the data directory.
 	IsInSettings bool `json:"is_in_settings,omitzero"`
+	// Aside is the directory that holds the old data, if that had to make room before the restore.
+	Aside string `json:"aside,omitzero"`
+	// Former are the members that the old data has listed, and that the plan does not restore.
+	Former []step.Witness `json:"former,omitempty"`
 }
 
 type stage int

@@ -21,7 +21,6 @@ type story struct {
 	steps     func(*machine) []step.Step
 	owner     step.ID // of the data in the end
 	runs      bool
-	forced    bool
 }
 
 func steps(builders ...func(*machine) step.Step) func(*machine) []step.Step {
@@ -42,19 +41,14 @@ func stories() map[string]story {
 	commanded := []platform.Name{platform.Systemd, platform.Kubeadm, platform.Compose}
 	rancher := []platform.Name{platform.K3s, platform.RKE2}
 
-	withFile := func(m *machine) step.Step {
-		m.write("etcd.yml", "name: m1")
-		m.site.ConfigFile = m.path("etcd.yml")
-		return m.force()
-	}
-	fromCopy := func(m *machine) step.Step { m.writeData("copy", 1); return m.forceFromCopy() }
+	fromCopy := func(m *machine) step.Step { m.writeData("copy", 1); return m.foundFromCopy() }
 	fromOldData := func(m *machine) step.Step {
 		m.writeData(m.etcdDir+"/member/copy", 1)
-		s := m.force()
+		s := m.found()
 		s.Survivor.Source = m.etcdDir + "/member/copy/member"
 		return s
 	}
-	repaired := func(m *machine) step.Step { s := m.force(); s.Replay = m.repair().Replay; return s }
+	repaired := func(m *machine) step.Step { s := m.found(); s.Replay = m.repair().Replay; return s }
 	postponed := func(m *machine) []step.Step {
 		all := restoreM1(m)
 		m.do(all[0])
@@ -63,18 +57,16 @@ func stories() map[string]story {
 	}
 
 	return map[string]story{
-		"restore":            {platforms: commanded, member: 1, steps: restoreM1, owner: restoredID, runs: true},
-		"postponed restore":  {platforms: commanded[:1], member: 1, steps: postponed, owner: restoredID, runs: true},
-		"empty":              {platforms: commanded, member: 2, steps: steps((*machine).empty)},
-		"force":              {platforms: commanded[:2], member: 1, steps: steps((*machine).force), owner: 1, runs: true, forced: true},
-		"force with a file":  {platforms: commanded[:2], member: 1, steps: steps(withFile), owner: 1, runs: true, forced: true},
-		"force from a copy":  {platforms: commanded[:1], member: 1, steps: steps(fromCopy), owner: 1, runs: true, forced: true},
-		"force from within":  {platforms: commanded[:1], member: 1, steps: steps(fromOldData), owner: 1, runs: true, forced: true},
-		"force and a repair": {platforms: commanded[:1], member: 1, steps: steps(repaired), owner: 1, runs: true, forced: true},
-		"own database":       {platforms: commanded, member: 1, steps: steps((*machine).restoreOwn), owner: restoredID, runs: true},
-		"repair":             {platforms: commanded, member: 1, steps: steps((*machine).repair), owner: 1, runs: true},
-		"reset":              {platforms: rancher, member: 1, steps: steps(part(1), part(2)), owner: 1, runs: true},
-		"rejoin":             {platforms: rancher, member: 2, steps: steps(part(1), part(3)), owner: joinedID, runs: true},
+		"restore":                 {platforms: commanded, member: 1, steps: restoreM1, owner: restoredID, runs: true},
+		"postponed restore":       {platforms: commanded[:1], member: 1, steps: postponed, owner: restoredID, runs: true},
+		"empty":                   {platforms: commanded, member: 2, steps: steps((*machine).empty)},
+		"found":                   {platforms: commanded, member: 1, steps: steps((*machine).found), owner: restoredID, runs: true},
+		"found from a copy":       {platforms: commanded[:1], member: 1, steps: steps(fromCopy), owner: restoredID, runs: true},
+		"found from within":       {platforms: commanded[:1], member: 1, steps: steps(fromOldData), owner: restoredID, runs: true},
+		"found from damaged data": {platforms: commanded[:1], member: 1, steps: steps(repaired), owner: restoredID, runs: true},
+		"repair":                  {platforms: commanded, member: 1, steps: steps((*machine).repair), owner: 1, runs: true},
+		"reset":                   {platforms: rancher, member: 1, steps: steps(part(1), part(2)), owner: 1, runs: true},
+		"rejoin":                  {platforms: rancher, member: 2, steps: steps(part(1), part(3)), owner: joinedID, runs: true},
 	}
 }
 
@@ -99,13 +91,12 @@ func (s story) requireEnd(m *machine, context string) {
 	time.Sleep(time.Minute) // Simulated, for the kubelet.
 
 	state := m.state()
-	isClean := !strings.Contains(state, "member.") && !strings.Contains(state, ".part") && !strings.Contains(state, "zzz-force") &&
-		!strings.Contains(m.read(m.site.Manifest)+m.read("etcd.yml"), "force")
+	isClean := !strings.Contains(state, "member.") && !strings.Contains(state, ".part")
 	isKept := m.keeps(step.ID(s.member), m.etcdDir) || isRancher(m.site) && s.member == 1 // k3s keeps the data that it resets.
 	arePodsBack := !platform.IsStaticPod(m.site) || exists(m.path("manifests/kube-apiserver.yaml"))
 
-	if ownerOfData(m.etcdDir) != s.owner || (m.database != nil) != s.runs || (m.forced > 0) != s.forced || !isClean || !isKept || !arePodsBack {
-		m.t.Fatalf("%s: the data is that of %v, etcd runs: %t, forced starts: %d\n%s", context, ownerOfData(m.etcdDir), m.database != nil, m.forced, state)
+	if ownerOfData(m.etcdDir) != s.owner || (m.database != nil) != s.runs || !isClean || !isKept || !arePodsBack {
+		m.t.Fatalf("%s: the data is that of %v, etcd runs: %t\n%s", context, ownerOfData(m.etcdDir), m.database != nil, state)
 	}
 }
 
@@ -130,8 +121,9 @@ func TestRepeatedStepsSayWhatIsTrue(t *testing.T) {
 			}
 
 			// Somebody puts the old data back.
-			must(m.t, os.MkdirAll(m.etcdDir+"/member", 0o700))
-			must(m.t, os.Rename(m.etcdDir+"/member", m.path("new")))
+			if exists(m.etcdDir + "/member") {
+				must(m.t, os.Rename(m.etcdDir+"/member", m.path("new")))
+			}
 			m.writeData(m.etcdDir, uint64(s.member))
 			for _, one := range all {
 				if r := m.try(one); r.ok && !r.changed {
@@ -164,69 +156,8 @@ func TestKilledStepsAreFinishedByTheirRepeat(t *testing.T) {
 	})
 }
 
-// The forced start is one change, with a cleanup that a kill skips.
-func TestKilledForcedStartLosesItsFlag(t *testing.T) {
-	for _, name := range []string{"force", "force with a file"} {
-		s := stories()[name]
-		for _, on := range s.platforms {
-			for _, hasStarted := range []bool{false, true} {
-				onMachine(t, on, func(m *machine) {
-					one := s.begin(m)[0]
-					r := m.newRun(one, &strings.Builder{})
-					must(m.t, r.queue())
-
-					forced := slices.IndexFunc(r.changes, func(c change) bool { return strings.Contains(c.what, "--force-new-cluster") })
-					for _, c := range r.changes[:forced] {
-						must(m.t, c.do())
-					}
-					must(m.t, r.forcing().add())
-					if hasStarted {
-						must(m.t, first(r.startForced, r.awaitNewCluster))
-					}
-					r.release()
-
-					m.do(one)
-					s.requireEnd(m, fmt.Sprint(name, " on ", on))
-					if m.forced != 1 {
-						m.t.Errorf("%s on %s: %d forced starts", name, on, m.forced)
-					}
-				})
-			}
-		}
-	}
-}
-
-func TestFailedForcedStartLosesItsFlag(t *testing.T) {
-	for _, name := range []string{"force", "force with a file"} {
-		onMachine(t, platform.Systemd, func(m *machine) {
-			s := stories()[name]
-			one := s.begin(m)[0]
-
-			m.broken = "systemctl start"
-			if r := m.try(one); r.ok || !r.says("has not finished") || strings.Contains(m.state()+m.read("etcd.yml"), "force-new") {
-				m.t.Fatal(r, m.state())
-			}
-
-			m.broken = ""
-			m.do(one)
-			s.requireEnd(m, name)
-		})
-	}
-}
-
-func TestForcedStartThatAWrapperIgnoresFails(t *testing.T) {
-	onMachine(t, platform.Systemd, func(m *machine) {
-		m.is(1)
-		m.answers["systemctl show -p Id etcd"], m.standings[1] = "Id=another.service", look.Standing{ID: 1}
-
-		if r := m.try(m.force()); r.ok || !r.says("the flag has not reached it") || strings.Contains(m.state(), "zzz-force") {
-			m.t.Error(r, m.state())
-		}
-	})
-}
-
 func TestFinishedStepLeavesStoppedMemberAlone(t *testing.T) {
-	for _, name := range []string{"force", "own database", "repair", "rejoin"} {
+	for _, name := range []string{"found", "repair", "rejoin"} {
 		s := stories()[name]
 		onMachine(t, s.platforms[0], func(m *machine) {
 			all := s.begin(m)

@@ -36,7 +36,7 @@ func (r *run) repair() error {
 	}
 
 	r.willFreeData()
-	if err := r.willReplay(member, usedBytes(member)); err != nil {
+	if err := r.willReplay(); err != nil {
 		return err
 	}
 	r.will("", func() error { return r.mark(r.dir) })
@@ -82,18 +82,18 @@ func (r *run) isLogUnchanged(memberDir string) bool {
 func (r *run) isHalfRepaired(memberDir string) bool {
 	cutSizes := []int64{r.Replay.End, r.Replay.End + int64(len(r.Replay.Record))}
 	isCut := r.cutsLog() && slices.Contains(cutSizes, sizeOf(r.lastLog(memberDir)))
-	return r.record.Stage == repairing && memberDir == r.dir+"/member" && (isCut || r.isLogUnchanged(memberDir))
+	return r.record.Stage == repairing && (isCut || r.isLogUnchanged(memberDir))
 }
 
 func (r *run) cutsLog() bool { return r.Replay.Cuts || r.Replay.Record != nil }
 
 var errOtherFiles = errors.New("these are not the files that were examined. Check the machine, or print new steps")
 
-// willReplay queues the repair of the member directory. data is that, or the directory that will take its place.
-func (r *run) willReplay(data string, size int64) error {
+// willReplay queues the repair of the member directory.
+func (r *run) willReplay() error {
 	replay, member, aside := r.Replay, r.dir+"/member", r.dir+".aside"
-	isResumed := r.isHalfRepaired(data)
-	if !isResumed && !r.isExamined(data) {
+	isResumed := r.isHalfRepaired(member)
+	if !isResumed && !r.isExamined(member) {
 		return errOtherFiles
 	}
 
@@ -104,7 +104,7 @@ func (r *run) willReplay(data string, size int64) error {
 		return nil
 	})
 	if !isResumed {
-		r.willKeepCopy(member, ".before-replay", size)
+		r.willKeepCopy(member, ".before-replay", usedBytes(member))
 		if external := r.logDir(member); external != member+"/wal" {
 			r.willKeepCopy(external, ".log-before-replay", usedBytes(external))
 		}
@@ -113,13 +113,11 @@ func (r *run) willReplay(data string, size int64) error {
 
 	database := member + "/snap/db"
 	if replay.DropsDatabase { // A failed start can create or delete that file.
-		r.room.move(r.dir, usedBytes(data+"/snap/db"))
-		r.willSetAside(database, aside, exists(data+"/snap/db"))
+		r.room.move(r.dir, usedBytes(database))
+		r.willSetAside(database, aside, false)
 	}
 	if replay.Backup != "" {
-		r.check(func() error {
-			return r.requireFile(replay.Backup, replay.BackupSHA256, "Then copy the backup from the machine that printed the plan.")
-		})
+		r.check(r.requireReplayBackup)
 		r.room.take(r.dir, sizeOf(replay.Backup))
 		r.will("put "+replay.Backup+" in the place of the database", func() error { return r.installBackup(database) })
 	}
@@ -131,6 +129,13 @@ func (r *run) willReplay(data string, size int64) error {
 		r.will("rewrite the end of "+replay.LastLog, func() error { return r.cutLog(r.lastLog(member)) })
 	}
 	return nil
+}
+
+func (r *run) requireReplayBackup() error {
+	if r.Replay.Backup == "" {
+		return nil
+	}
+	return r.requireFile(r.Replay.Backup, r.Replay.BackupSHA256, "Then copy the backup from the machine that printed the plan.")
 }
 
 func (r *run) installBackup(database string) error {

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/base/disk"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
@@ -23,10 +22,10 @@ import (
 // This file has the actions that restore a backup on all members.
 
 // memberReserve is the room, in bytes, that a step leaves to a running member. It covers the member's next WAL file,
-// the same amount for the growth of its database, and a third such file that etcdutl holds briefly.
+// the same amount for the growth of its database, and a third such file that a restore holds briefly.
 const memberReserve = 3 * 64_000_000
 
-// copyBackup writes a plain file that etcdutl can read, and that no later step moves.
+// copyBackup writes a plain file that a restore can read, and that no later step moves.
 func (r *run) copyBackup() error {
 	file := r.Backup.File
 	switch found, err := datadir.Checksum(file, math.MaxInt64); {
@@ -97,8 +96,9 @@ func (r *run) prepare() error {
 	if isOwnMachine && r.isMarked(r.stage()) {
 		return alreadyDone("the restored data of " + own.Name + " is waiting next to the old data.")
 	}
+	r.compareWithOldData()
 
-	r.check(r.requireEtcdutl, r.requireNoExternalWAL, r.requireBackup, r.requireRoomToSwap)
+	r.check(r.requireNoExternalWAL, r.requireBackup, r.requireRoomToSwap)
 	if r.site.StopByHand() != "" { // A pod's volume is accessible only after the member has stopped.
 		r.check(r.requireLostQuorum, r.requireStoppedByHand)
 	}
@@ -109,10 +109,8 @@ func (r *run) prepare() error {
 	r.will("", r.createDataDir)
 	r.willRecord(prepared)
 
-	size := r.backupSize()
-	space, _ := disk.Of(local.NearestExistingPath(r.dir)) // Unknown room postpones the restore, which is safe.
-	if space.Free+usedBytes(r.stage()) >= size+restoreOverhead+memberReserve {
-		r.willRestore(r.Backup.File, size)
+	if r.roomForStage() >= r.backupSize()+restoreOverhead+memberReserve { // Unknown room postpones the restore, which is safe.
+		r.willRestoreBackup()
 		return nil
 	}
 
@@ -207,9 +205,11 @@ func (r *run) swap() error {
 	}
 
 	r.willFreeData()
-	r.willMoveAside(usedBytes(r.dir + "/member"))
-	if !isStaged {
-		r.willRestore(r.Backup.File, r.backupSize())
+	if isStaged {
+		r.willMoveAside()
+	} else {
+		r.willMakeRoom()
+		r.willRestoreBackup()
 	}
 	r.willPutInPlace()
 	r.willRecord(changed)

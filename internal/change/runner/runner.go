@@ -22,7 +22,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/collect/datadir"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/local"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/look"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -53,7 +55,10 @@ type system struct {
 	lookUp   func(name string) []netip.Addr
 	ask      func(ctx context.Context, tls config.TLS, url string) cluster.Opt[look.Standing]
 	programs programs
-	dropIns  string // the directory for systemd's drop-ins that end with a reboot
+
+	// These read and write the files of etcd, which the tests' machines only imitate.
+	readCommitted func(memberDir string, seen uint64, replay *step.Replay) (datadir.Committed, error)
+	writeData     func(ctx context.Context, data snapshot.MemberData, dir string) error
 }
 
 // Run carries out a step. It may change the directory and the environment of the process.
@@ -65,7 +70,7 @@ func Run(ctx context.Context, s step.Step, o Options) error {
 	r := &run{
 		ctx: ctx, Step: s, Options: o,
 		look: local.Look, openData: local.OpenDataDirs, lookUp: local.NewLookUp(ctx), ask: look.AskStanding,
-		programs: installed{}, dropIns: "/run/systemd/system",
+		programs: installed{}, readCommitted: datadir.ReadCommitted, writeData: snapshot.WriteMemberData,
 	}
 	return r.carryOut()
 }
@@ -107,11 +112,9 @@ var actions = map[step.Action]action{
 	step.Retire:        {begin: (*run).claim, queue: (*run).retire},
 	step.StartRestored: {queue: (*run).startRestored},
 
-	step.CheckEtcdutl:  {queue: (*run).checkEtcdutl},
-	step.Empty:         {begin: (*run).claim, queue: (*run).empty},
-	step.Found:         {begin: (*run).claim, queue: (*run).found},
-	step.RemoveLearner: {begin: (*run).readMemberList, queue: (*run).removeLearner},
-	step.Join:          {begin: (*run).readMemberList, queue: (*run).join},
+	step.Empty: {begin: (*run).claim, queue: (*run).empty},
+	step.Found: {begin: (*run).claim, queue: (*run).found},
+	step.Join:  {begin: (*run).readMemberList, queue: (*run).join},
 
 	step.StopServer:    {begin: (*run).claimServer, queue: (*run).stopServer},
 	step.Reset:         {begin: (*run).claimServer, queue: (*run).reset},

@@ -120,6 +120,9 @@ func (r *run) willFreeData() {
 
 	// A running etcd holds an empty file of 64 MB as the next one of its log. It leaves that behind only if it is killed.
 	spare := spareFiles(r.dir + "/member")
+	if r.isBlocked() { // Nothing can be below a file.
+		spare = nil
+	}
 	r.room.release(r.dir, usedBytes(spare...))
 	r.will("", r.awaitUnused)
 	r.will("", func() error { return removeAll(spare...) })

@@ -1,9 +1,7 @@
 package runner
 
 import (
-	"errors"
 	"fmt"
-	"os"
 	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
@@ -23,7 +21,7 @@ func (r *run) empty() error {
 
 	r.sayDataDir()
 	r.willFreeData()
-	r.willMoveAside(usedBytes(r.dir + "/member"))
+	r.willEmpty()
 	r.willRecord(changed)
 	return nil
 }
@@ -33,62 +31,30 @@ func (r *run) isEmptied(by step.Action) bool {
 	return r.record.Stage >= changed && r.record.By == by && !slices.Contains(r.Member.IDs, ownerOfData(r.dir))
 }
 
-// found makes the survivor a cluster of one. It runs only once, and only on a machine with the survivor's data.
+// found restores the survivor's data as a cluster of one. It runs only once, and only on a machine with that data.
 // Anywhere else it would start a second cluster, with older data or none.
 func (r *run) found() error {
-	const result = "the recovered data is in place."
-	isForced := r.Survivor.Method == step.ForceNewCluster
-	switch isRecovered := r.isMarked(r.dir); {
-	case isRecovered && isForced && r.site.ForceByHand() != "":
-		return alreadyDone(result + " Unless you have done so before, finish the step by hand: " + r.site.ForceByHand())
-	case isRecovered && isForced && r.record.Stage < started:
-		r.resumeForcing()
-		return nil
-	case isRecovered:
+	switch {
+	case r.isMarked(r.dir):
 		r.willClearStage()
-		return r.finishStart(result, true)
-	}
-
-	if r.isMarked(r.stage()) { // An earlier attempt has restored the database, and may have moved the original.
+		return r.finishStart("the recovered data is in place.", true)
+	case r.isMarked(r.stage()) && !r.holdsOwnData(r.dir):
+		// An earlier attempt has restored the data. While the original is in place, etcd may have added to it since.
 		r.willFreeData()
-		r.willMoveAside(usedBytes(r.dir + "/member"))
-		r.willPutInPlace()
-	} else if err := r.willRecoverData(); err != nil {
-		return err
+		r.willMoveAside()
+	default:
+		if err := r.willRestoreSurvivor(); err != nil {
+			return err
+		}
 	}
 
-	if isForced {
-		r.willRecord(changed)
-		r.willForceAndRecord()
-	} else {
-		r.willStartAndRecord(true)
-	}
+	r.willPutInPlace()
+	r.willStartAndRecord(true)
 	return nil
 }
 
-func (r *run) willForceAndRecord() {
-	r.willForceNewCluster()
-	if r.site.ForceByHand() == "" {
-		r.willRecord(started)
-	}
-}
-
-// resumeForcing follows an attempt that was killed or has failed, and may have left the flag behind.
-func (r *run) resumeForcing() {
-	isFounded := r.await(settleTime/2, r.isNewCluster) // Removing the flag may restart etcd, so this comes first.
-	r.will("remove --force-new-cluster, if an earlier attempt has left it", r.forcing().remove)
-
-	if isFounded {
-		r.remindOfForceKey()
-		r.will("finish what an earlier attempt began", func() error { return r.writeRecord(started) })
-		return
-	}
-	r.willFreeData()
-	r.willForceAndRecord()
-}
-
-// willRecoverData queues everything up to the start.
-func (r *run) willRecoverData() error {
+// willRestoreSurvivor queues the restore into the stage, and the move of the old data.
+func (r *run) willRestoreSurvivor() error {
 	data, err := r.findSurvivor()
 	if err == nil {
 		err = first(r.requireUnchanged, r.requireDataDir, r.requireNoExternalWAL)
@@ -98,33 +64,73 @@ func (r *run) willRecoverData() error {
 	}
 
 	r.sayDataDir()
-	r.check(func() error { return r.requireNoClone(data) })
+	r.check(
+		func() error { return r.requireReplayable(data) },
+		func() error { return r.requireNoClone(data) },
+		func() error { return r.requireNoV2Keys(data) })
+
+	size, member := r.restoredSize(data), r.dir+"/member"
+	lacksRoom := r.roomForStage()+usedBytes(spareFiles(member)...) < size+restoreOverhead
+	movesFirst := (data == member && lacksRoom) || data == r.record.Aside+"/member"
+
 	r.willFreeData()
-
-	member, size := r.dir+"/member", usedBytes(data)
-	if data != member {
-		r.willPlace(data, size)
+	source := data
+	if movesFirst {
+		r.willMakeRoom()
+		source = r.record.Aside + "/member"
 	}
-
-	switch {
-	case r.Survivor.Method == step.RestoreDatabase:
-		r.willRestore(member+"/snap/db", sizeOf(data+"/snap/db"))
-		r.willMoveAside(size)
-		r.willPutInPlace()
-		return nil
-	case r.Replay != nil:
-		if err := r.willReplay(data, size); err != nil {
-			return err
-		}
-	default:
-		r.willKeepCopy(member, ".before-recovery", size)
+	r.willRestore(source, size, func() (datadir.Committed, error) { return r.readSurvivor(source) })
+	if !movesFirst {
+		r.willMoveAside()
 	}
-	r.will("", func() error { return r.mark(r.dir) })
 	return nil
 }
 
-// placed is the name of a complete copy of the source, on its way to becoming the member directory.
-const placed = "/member.copied"
+// restoredSize estimates the size of the database when the log has been applied to it.
+func (r *run) restoredSize(data string) int64 {
+	size := sizeOf(data + "/snap/db")
+	if r.Replay != nil && r.Replay.DropsDatabase {
+		size = sizeOf(r.Replay.Backup)
+	}
+
+	if mayLackMuch := r.Replay != nil || size == 0; mayLackMuch {
+		size += usedBytes(data + "/wal")
+	}
+	return size
+}
+
+// readSurvivor reads the data when etcd has stopped, because it may have changed until then.
+func (r *run) readSurvivor(data string) (datadir.Committed, error) {
+	if isLocked(data + "/snap/db") {
+		return datadir.Committed{}, fmt.Errorf("the data in %s is in use. Stop that etcd first", data)
+	}
+	if r.Replay != nil && !r.isExamined(data) {
+		return datadir.Committed{}, errOtherFiles
+	}
+	return r.readCommitted(data, r.Survivor.Index, r.Replay)
+}
+
+// requireReplayable fails if the plan has found the data damaged, and its way around that does not fit these files.
+func (r *run) requireReplayable(data string) error {
+	switch {
+	case r.Replay == nil:
+		return nil
+	case !r.isExamined(data):
+		return errOtherFiles
+	}
+	return r.requireReplayBackup()
+}
+
+// requireNoV2Keys keeps the step from dropping keys unnoticed. A restore takes only the database, which lacks them.
+func (r *run) requireNoV2Keys(data string) error {
+	if has, err := datadir.HasV2Keys(data); !has {
+		return err
+	}
+
+	doubt := "Clients have written to this member through the v2 API, and a restore loses those keys. To keep them, leave this plan: " +
+		"start etcd once with --force-new-cluster, add the others with ctl member add, and restart all programs that watch keys."
+	return r.requireConfirmation(v2KeysMayGo, r.Plan, doubt, "nobody needs them")
+}
 
 // findSurvivor returns the directory with the survivor's wal and snap. It prefers the one that the plan has examined,
 // because the machine's own may be gone, or etcd may have replaced it with an empty one.
@@ -132,8 +138,8 @@ func (r *run) findSurvivor() (string, error) {
 	own, member := r.Machines.Own[0], r.dir+"/member"
 
 	candidates := []string{r.Survivor.Source, member}
-	if r.record.Stage >= begun { // The source may have been inside the old data, which has moved.
-		candidates = slices.Insert(candidates, 0, r.dir+placed)
+	if r.record.Aside != "" { // An earlier attempt has moved the data to make room.
+		candidates = append(candidates, r.record.Aside+"/member")
 	}
 	for _, dir := range candidates {
 		switch {
@@ -171,24 +177,4 @@ func (r *run) requireNoClone(data string) error {
 			"The later writes would be lost. Run this step only on %s.", data, own.Name, index, r.Survivor.Index, r.Machines.Where))
 	}
 	return err
-}
-
-// willPlace queues the changes that make a copy of source the member directory.
-func (r *run) willPlace(source string, size int64) {
-	copied, draft := r.dir+placed, r.dir+"/member.copying"
-	if source != copied {
-		r.room.take(r.dir, size-usedBytes(copied, draft))
-		r.will("copy "+source+" to "+r.dir, func() error {
-			err := first(
-				r.createDataDir,
-				func() error { return removeAll(copied, draft) },
-				func() error { return copyTree(r.ctx, source, draft, os.Stat) },
-				func() error { return giveToOwnerOf(r.dir, draft) },
-				func() error { return rename(draft, copied) })
-			return errors.Join(err, os.RemoveAll(draft))
-		})
-	}
-
-	r.willMoveAside(usedBytes(r.dir + "/member"))
-	r.will("put the copy in place", func() error { return rename(copied, r.dir+"/member") })
 }

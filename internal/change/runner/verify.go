@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
@@ -30,6 +31,8 @@ type finding struct {
 	silence error
 	// keys is the count at the planned revision. Clients may have written since, and may have compacted it.
 	keys cluster.Opt[int64]
+	// oldMajority names the former members that have a leader.
+	oldMajority []string
 	// doubts are what else keeps the cluster from being called usable.
 	doubts []string
 }
@@ -135,10 +138,14 @@ func (r *run) isOnPlannedHost(url string) bool {
 
 func (r *run) examine(flags []string) (seen finding) {
 	c, facts, err := r.awaitMembers(flags)
-	if err != nil {
-		return finding{silence: err}
+	if err == nil {
+		defer c.Close()
+		err = r.requireNoBystander(&facts)
 	}
-	defer c.Close()
+	r.askFormerMembers(&facts, &seen)
+	if seen.silence = err; err != nil {
+		return seen
+	}
 
 	if agreement := c.Plan(r.ctx, ops.RepairCorrupt{}, facts, func(error) {}).Agreement; agreement != nil {
 		seen.Agreement = *agreement
@@ -172,6 +179,15 @@ func (r *run) examine(flags []string) (seen finding) {
 			"If that operation is no longer running, release the lock with: %s unlock", holders[0], facts.Ctl(nil)))
 	}
 	return seen
+}
+
+// requireNoBystander fails if the step has reached the cluster that the plan leaves alone, which says nothing of the result.
+func (r *run) requireNoBystander(facts *ops.Facts) error {
+	if !slices.ContainsFunc(facts.List, func(m cluster.ListedMember) bool { return step.ID(m.ID) == r.Expected.Bystander }) {
+		return nil
+	}
+	return fmt.Errorf("the endpoints lead to cluster %s, which this plan leaves alone. "+
+		"Set ETCDCTL_ENDPOINTS to those of the restored cluster, or run the step on one of its hosts", facts.MainCluster)
 }
 
 // showStatus prints the status of the members at their listed client URLs. With a login, it leaves out those that the
@@ -278,6 +294,11 @@ func missingMembers(planned []step.Member, compared []string) (warnings []string
 
 // otherData returns the evidence that the cluster does not have the planned data, or "".
 func otherData(want step.Expected, seen finding) string {
+	if len(seen.oldMajority) > 0 {
+		return "the old cluster still has a leader, and accepts writes through " + display.List(seen.oldMajority) + ". " +
+			"Stop etcd there for good."
+	}
+
 	for _, id := range seen.ClusterIDs {
 		if want.ClusterID != "" && id != want.ClusterID {
 			return fmt.Sprintf("a member of cluster %s responds, not of %s. It has its old data, followed another plan, "+

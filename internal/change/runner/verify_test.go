@@ -32,6 +32,7 @@ func TestLastStepSucceedsOnlyIfAllMembersAnswerWithNoOtherData(t *testing.T) {
 		"one old member":     {seen: func(f *finding) { f.ClusterIDs, f.Data = []string{"c1", "d2"}, "unknown" }, want: other},
 		"old and leaderless": {seen: func(f *finding) { f.ClusterIDs, f.silence = []string{"d2"}, refused }, want: other},
 		"the members differ": {seen: func(f *finding) { f.Data = "different" }, plan: unknownID, want: other},
+		"a former majority":  {seen: func(f *finding) { f.oldMajority = []string{"c"} }, plan: unknownID, want: other, says: "through c"},
 		"older data":         {seen: func(f *finding) { f.Revision = 6 }, want: other},
 		"other keys":         {seen: func(f *finding) { f.keys = cluster.Known[int64](0) }, want: other},
 

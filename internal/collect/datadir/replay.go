@@ -49,7 +49,7 @@ func (d *Directory) PlanRepairWithBackup(backup *Database) (*Directory, *step.Re
 	// A restore can keep all IDs while restarting the raft index, so matching IDs are not enough: the log
 	// must contain the backup's last write.
 	w, found := &wal{applied: backup.Applied, releases: tracesFrom(backup)}, false
-	w.visit = func(request []byte) {
+	w.visit = func(_ uint64, request []byte) {
 		found = found || w.Last <= backup.Applied && bytes.Contains(request, puts[0].Key) && bytes.Contains(request, puts[0].Value)
 	}
 	if err := w.readFiles(d.wal.fileNames); err != nil || !found {
@@ -186,7 +186,7 @@ func (w *wal) trackEntry(kind, term, index uint64, request []byte) {
 		w.releases.track(index, request)
 	}
 	if w.visit != nil {
-		w.visit(request)
+		w.visit(kind, request)
 	}
 }
 

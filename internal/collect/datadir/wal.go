@@ -75,7 +75,7 @@ type wal struct {
 	fileIndex int   // index in fileNames of the file that was read last
 	endOffset int64 // offset after the last intact record in that file
 
-	visit func(request []byte) // called for each entry; may be nil
+	visit func(kind uint64, request []byte) // called for each entry; may be nil
 }
 
 type raftSnapshot struct {

@@ -1,6 +1,8 @@
 package datadir
 
 import (
+	"google.golang.org/protobuf/encoding/protowire"
+
 	"github.com/etcd-monitor/etcd-monitor/internal/base/wire"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
@@ -27,6 +29,7 @@ const (
 
 	requestPut, requestDelete, requestTxn = 4, 5, 6
 	requestGrant, requestRevoke           = 8, 9
+	requestCheckpoint                     = 11
 	requestLogin                          = 1012
 	firstAuthRequest, lastAuthRequest     = 1000, 1299
 
@@ -53,13 +56,31 @@ func appendWrite(writes []Write, index, entryType uint64, request []byte) []Writ
 		case n == requestTxn:
 			w.Keys = keysOfTxn(f.Bytes)
 		case n == requestGrant, n == requestRevoke:
-		case n >= firstAuthRequest && n <= lastAuthRequest && n != requestLogin:
+		case isAboutUsers(n):
 		default:
 			continue
 		}
 		return append(writes, w)
 	}
 	return writes
+}
+
+func isAboutUsers(field protowire.Number) bool {
+	return field >= firstAuthRequest && field <= lastAuthRequest && field != requestLogin
+}
+
+// changesDatabase reports whether a request is one that a restored cluster must have applied. Beside the writes, those
+// are compactions, alarms and the checkpoints of leases, but nothing about the old cluster's members or version.
+func changesDatabase(request []byte) bool {
+	for f := range wire.Fields(request) {
+		switch n := f.Number; {
+		case n == 1, n == 2: // Only v2 API requests set these fields.
+			return false
+		case n >= requestPut && n <= requestCheckpoint, isAboutUsers(n):
+			return true
+		}
+	}
+	return false
 }
 
 // keysOfTxn returns the keys that a transaction or its nested transactions may write.

@@ -45,6 +45,12 @@ func (m *machine) inspectData(ctx context.Context, c *candidate) {
 
 	entries := slices.DeleteFunc(filesIn(d.OnHost, ""), func(file string) bool { return filepath.Base(file) == "lost+found" })
 	d.HasMember, d.Empty = slices.Contains(entries, filepath.Join(d.OnHost, "member")), len(entries) == 0
+	if member := filepath.Join(d.OnHost, "member"); d.HasMember && isRegularFile(member) {
+		c.Flaws = append(c.Flaws, host.Flaw{
+			Text: member + " is a file, with which a recovery keeps it from founding an empty cluster", Fatal: true,
+			Mend: "Add the member to the new cluster, as the plan says, and give it the settings for that. Only then remove the file.",
+		})
+	}
 
 	c.inspectDisks()
 	d.PartialCopies = sizeOfPartialCopies(d.OnHost)
@@ -65,6 +71,11 @@ func (m *machine) inspectData(ctx context.Context, c *candidate) {
 			d.Unchecked, d.Denied = err.Error(), errors.Is(err, os.ErrPermission)
 		}
 	}
+}
+
+func isRegularFile(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.Mode().IsRegular()
 }
 
 // inspectDisks finds the file systems of the data and the WAL. A flag, a symlink or a mount can separate the two.

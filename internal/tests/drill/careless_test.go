@@ -162,7 +162,7 @@ var carelessDrills = []Drill{{
 
 		s.Machine(1).Run("systemctl stop etcd")
 		s.Machine(2).Repeat("etcdctl put later value")
-		own := plan[strings.Index(plan, "On m1, keep a copy"):]
+		own := plan[strings.Index(plan, "On m1, restore the member"):]
 		s.RequireOutput(s.Machine(1).RunExpectingFailure("# "+own), "has a quorum")
 	},
 }}

@@ -11,7 +11,7 @@ import (
 )
 
 var all = slices.Concat(memberDrills, quorumDrills, networkDrills, serviceDrills, corruptDrills, spaceDrills,
-	backupDrills, deletionDrills, taskDrills, carelessDrills, obstacleDrills, scriptDrills, resultDrills)
+	backupDrills, deletionDrills, taskDrills, carelessDrills, obstacleDrills, scriptDrills, resultDrills, targetDrills)
 
 func TestMain(m *testing.M) {
 	etcdtest.Main()

@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 	"sync"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
@@ -68,9 +67,6 @@ func (k *kubelet) sync(ctx context.Context, m *Machine) error {
 	k.lastManifests[m.Index()] = string(content)
 	if err := m.Stop(ctx); err != nil || len(content) == 0 {
 		return err
-	}
-	if strings.Contains(string(content), "\n    - --force-new-cluster\n") {
-		return m.Launch("--force-new-cluster")
 	}
 	return m.site.systemd.launch(m)
 }

@@ -31,7 +31,7 @@ var obstacleDrills = []Drill{{
 
 		others := stepWith(s, plan, "every other machine")
 		s.RequireOutput(m2.RunExpectingFailure(without(s, others, "curl", "etcdctl")), "has a quorum")
-		s.RequireOutput(m1.RunExpectingFailure(stepWith(s, plan, "keep a copy")), "has a quorum")
+		s.RequireOutput(m1.RunExpectingFailure(stepWith(s, plan, "cluster of one")), "has a quorum")
 
 		m2.Run(stepWith(s, restore, "machine of m2"))
 		for _, text := range []string{"every member above", "any other machine"} {
@@ -53,7 +53,7 @@ var obstacleDrills = []Drill{{
 	Run: func(s *Site) {
 		m1 := s.Machine(1)
 		s.Machine(2).KillAndWipe()
-		step := stepWith(s, m1.Run("etcd-monitor ctl repair quorum"), "keep a copy")
+		step := stepWith(s, m1.Run("etcd-monitor ctl repair quorum"), "cluster of one")
 		step = without(s, strings.ReplaceAll(step, s.Cluster.ClientCert().KeyFile, "absent.key"))
 
 		confirm := regexp.MustCompile(`export \S+`).FindString(m1.RunExpectingFailure(step))
@@ -66,7 +66,7 @@ var obstacleDrills = []Drill{{
 	Run: func(s *Site) {
 		m1, m2 := s.Machine(1), s.Machine(2)
 		m2.Crash()
-		step := without(s, stepWith(s, m1.Run("etcd-monitor ctl repair quorum"), "keep a copy"), "curl", "etcdctl")
+		step := without(s, stepWith(s, m1.Run("etcd-monitor ctl repair quorum"), "cluster of one"), "curl", "etcdctl")
 
 		m2.Run("systemctl start etcd")
 		s.AwaitRecovery(2)
@@ -75,6 +75,22 @@ var obstacleDrills = []Drill{{
 		m2.KillAndWipe()
 		m1.Repeat("ETCDCTL_ENDPOINTS=" + m1.ClientURL() + ` etcdctl endpoint status -w fields | grep '"Leader" : 0'`)
 		m1.Run(step)
+		s.AwaitRecovery(1)
+	},
+}, {
+	Name:    "obstacle: the survivor's disk has no room for a second copy",
+	Options: etcdtest.Options{Members: 2},
+	Run: func(s *Site) {
+		m1 := s.Machine(1)
+		moveToDisk(m1, "170000000")
+		s.AwaitRecovery(2)
+		m1.Crash()
+		s.Machine(2).KillAndWipe()
+		m1.Run("rm -f /var/lib/etcd/member/wal/*.tmp", "fallocate -l 25000000 /var/lib/etcd/filler")
+
+		step := stepWith(s, m1.Run("etcd-monitor ctl repair quorum --data-dir=/var/lib/etcd"), "cluster of one")
+		s.RequireOutput(m1.Try(killedAt(step, 4)), "KILLED NOW")
+		m1.Run("ls /var/lib/etcd.old.*/member/snap/db", step)
 		s.AwaitRecovery(1)
 	},
 }, {

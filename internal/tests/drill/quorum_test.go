@@ -261,13 +261,10 @@ var quorumDrills = []Drill{{
 		m1.KillAndWipe()
 		m2.Run("systemctl stop etcd", "mv early.db /var/lib/etcd/member/snap/db")
 
-		const repair = "etcd-monitor ctl repair quorum --data-dir=/var/lib/etcd"
-		s.RequireOutput(m2.Run(repair), " late", "start etcd on that directory as usual")
-		m2.Run("systemctl start --no-block etcd")
-		m2.Repeat("grep -q late /var/lib/etcd/member/snap/db")
-		m2.Run("systemctl stop etcd")
+		plan := m2.Run("etcd-monitor ctl repair quorum --data-dir=/var/lib/etcd")
+		lacks(s, plan, "Affected keys")
 
-		carryOut(s, m2.Run(repair))
+		carryOut(s, plan)
 		s.AwaitRecovery(2)
 		m1.Run(arrived)
 	},
@@ -317,12 +314,13 @@ var (
 	addedMember  = regexp.MustCompile(` member add m(\d) `)
 )
 
+// unblock removes the file with which a step keeps an emptied machine from starting, as the step that adds it says.
+const unblock = "[ ! -f /var/lib/etcd/member ] || rm /var/lib/etcd/member"
+
 // byHand replaces what a plan has only in words by what an operator does.
 var byHand = strings.NewReplacer(
 	"\n# Stop etcd,", "\nsystemctl stop etcd #",
 	"\n# Start etcd.", "\nsystemctl start --no-block etcd",
-	"\n# Start etcd with --force-new-cluster,", "\nsystemctl set-environment ETCD_FORCE_NEW_CLUSTER=true\nsystemctl start etcd\n"+
-		"systemctl unset-environment ETCD_FORCE_NEW_CLUSTER #",
 )
 
 // originOf returns the machine of a plan's survivor, or else that of m1.
@@ -384,7 +382,7 @@ func carryOut(s *Site, printed string) {
 
 				switch added := addedMember.FindStringSubmatch(command); {
 				case added != nil:
-					numbered(added).Join(command, "systemctl start etcd")
+					numbered(added).Join(command, unblock, "systemctl start etcd")
 				case strings.HasPrefix(step.Text, "Check"): // A container may still be starting.
 					m.Repeat(command)
 				case strings.HasPrefix(step.Text, "Count"):

@@ -48,7 +48,7 @@ var scriptDrills = []Drill{{
 		s.AwaitRecovery(3)
 	},
 }, {
-	Name:    "a new cluster is forced with scripts, with authentication and certificates",
+	Name:    "a new cluster is founded with scripts, with authentication and certificates",
 	Options: secured,
 	Run: func(s *Site) {
 		m1, m2, m3 := s.Machine(1), s.Machine(2), s.Machine(3)
@@ -56,7 +56,7 @@ var scriptDrills = []Drill{{
 		m3.KillAndWipe()
 		m1.Run("systemctl stop etcd")
 
-		forced := false
+		founded := false
 		steps := writtenScripts(s, "etcd-monitor ctl repair quorum --data-dir=/var/lib/etcd")
 		for _, step := range steps {
 			text := m1.Run("head -n 3 plan/" + step)
@@ -65,21 +65,21 @@ var scriptDrills = []Drill{{
 				s.RequireOutput(m1.RunExpectingFailure(m1.script(step)), "only on the others")
 				m2.Run(m2.script(step))
 				m3.Run(m3.script(step))
-			case strings.Contains(text, "forces a new cluster"):
+			case strings.Contains(text, "starts a new cluster"):
 				m1.Run(m1.script(step))
 				s.RequireOutput(m1.Run(m1.script(step)), "already done")
-				forced = true
+				founded = true
 			case strings.Contains(text, "adds m2"):
-				m2.Join(m1.script(step), "systemctl start etcd")
+				m2.Join(m1.script(step), unblock, "systemctl start etcd")
 			case strings.Contains(text, "adds m3"):
-				m3.Join(m1.script(step)+" --yes", "systemctl start etcd")
+				m3.Join(m1.script(step)+" --yes", unblock, "systemctl start etcd")
 			default:
 				m1.Run(m1.script(step))
 			}
 		}
 
-		if !forced {
-			s.T.Error("no script has forced a new cluster")
+		if !founded {
+			s.T.Error("no script has founded a new cluster")
 		}
 		s.AwaitRecovery(3)
 

@@ -2,6 +2,7 @@ package drill
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -15,6 +16,7 @@ const (
 	upgrade      = "tasks#upgrade"
 	grow         = "tasks#grow-from-one-member-to-three"
 	newAddress   = "tasks#a-member-has-a-new-address"
+	allMoved     = "tasks#all-members-have-new-addresses"
 	v2Data       = "tasks#v2-api-data"
 	lostPassword = "tasks#the-root-password-is-lost"
 )
@@ -43,24 +45,19 @@ var taskDrills = []Drill{{
 	},
 }, {
 	Name:    "task: one member has a new address, then all",
-	Follows: []string{newAddress, "tasks#all-members-have-new-addresses", addAgain},
+	Follows: []string{newAddress, allMoved},
 	Run: func(s *Site) {
 		readdress(s.Machine(3), "http://"+freeport.For(s.T))
 		s.Machine(3).Follow(newAddress)
 		s.AwaitRecovery(3)
 
 		for _, m := range s.Machines() {
-			m.Run("systemctl stop etcd")
-		}
-		readdress(s.Machine(1), "http://"+freeport.For(s.T))
-		s.Machine(1).Follow("tasks#all-members-have-new-addresses")
-		for _, m := range s.Machines()[1:] {
 			url := "http://" + freeport.For(s.T)
+			m.Run("systemctl stop etcd", "cp -a /var/lib/etcd copy-of-"+m.Name())
 			readdress(m, url)
-			s.Set("m3", m.Name())
-			s.Set("https://10.0.0.3:2380", url)
-			rejoin(m, addAgain)
+			s.Set(fmt.Sprintf("https://10.0.1.%d:2380", m.Index()+1), url)
 		}
+		carryOut(s, s.Machine(1).printPlan(allMoved))
 		s.AwaitRecovery(3)
 	},
 }, {

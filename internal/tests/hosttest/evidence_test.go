@@ -137,7 +137,6 @@ func TestCopiesStayOutsideDataDirWithTrailingSlash(t *testing.T) {
 	m.write()
 	m.comesUp()
 	m.Run("etcd-monitor ctl --local snapshot save /run/b.db")
-	m.installEtcdutl()
 
 	plan := m.expect("etcd-monitor ctl --local snapshot restore /run/b.db", 0, "!"+dataDir+"//")
 	m.expect(m.stepIn(plan, step.Prepare)+"\n"+m.stepIn(plan, step.Swap)+" --dry-run", 0, dataDir+".old", "!"+dataDir+"/.old", "!"+dataDir+"//")

@@ -42,19 +42,6 @@ func (m *member) installSystemctl() {
 	m.Run("chmod +x /usr/local/sbin/systemctl")
 }
 
-// etcdutl is a stand-in that shows which data is in place. The drills run the real one.
-const etcdutl = `#!/bin/sh
-[ "$1" != help ] || exec echo --mark-compacted
-[ -e "$3" ] || exit 1
-while [ "$1" != --data-dir ]; do shift; done
-mkdir -p "$2/member/restored"
-`
-
-func (m *member) installEtcdutl() {
-	m.Write("/usr/local/sbin/etcdutl", etcdutl)
-	m.Run("chmod +x /usr/local/sbin/etcdutl")
-}
-
 // TestPastedRestorePlanRunsOnlyWhenSafe specifies no platform and gives the etcd unit an unusual name.
 func TestPastedRestorePlanRunsOnlyWhenSafe(t *testing.T) {
 	suite.Integration(t)
@@ -64,7 +51,6 @@ func TestPastedRestorePlanRunsOnlyWhenSafe(t *testing.T) {
 	m.installSystemctl()
 	m.Run("etcd-monitor ctl --local snapshot save /run/b.db; mv " + unitFile + " /run/store.service")
 
-	m.installEtcdutl()
 	const restore = "etcd-monitor ctl snapshot restore /run/b.db"
 	const plan, paste = restore + " | tee /run/plan", "bash --norc -i </run/plan"
 	untouched := func() {
@@ -82,10 +68,9 @@ func TestPastedRestorePlanRunsOnlyWhenSafe(t *testing.T) {
 	m.expect("mv /run/b.db /run/gone.db; setsid -w "+paste, 1)
 	untouched()
 
-	// Only the last step fails, because the stand-in has left etcd to start without data.
-	m.expect("mv /run/gone.db /run/b.db; setsid -w "+paste, 1, "systemctl stop store", "OTHER DATA IS SERVED: a member of cluster")
-	m.Run("ls " + dataDir + "/member/restored " + dataDir + ".old.*/member/snap/db")
-	m.expect("sh /run/plan", 1, "already done", "!Done:", "OTHER DATA IS SERVED")
+	m.expect("mv /run/gone.db /run/b.db; setsid -w "+paste, 0, "systemctl stop store", "The cluster is usable")
+	m.Run("ls " + dataDir + ".old.*/member/snap/db")
+	m.expect("sh /run/plan", 0, "already done", "!Done:", "The cluster is usable")
 }
 
 func TestRestorePlanNoticesThatEtcdUsesAnotherDirectory(t *testing.T) {
@@ -106,7 +91,6 @@ func TestRestorePlanNoticesThatEtcdUsesAnotherDirectory(t *testing.T) {
 	// Without the unit and the process, a plan is printed as it would be on another machine.
 	const elsewhere = "unshare --pid --fork --mount-proc " + plan
 	m.Run("mv " + unitFile + " /run/unit; " + elsewhere + " --out=/run/open; " + elsewhere + " --out=/run/given --data-dir=" + dataDir)
-	m.installEtcdutl()
 
 	const open, given = "sh /run/open/1-node-a.sh", "sh /run/given/1-node-a.sh"
 	notices := func(prefix string) {
@@ -139,7 +123,6 @@ func TestRestorePlanStopsAtSeparateWALDir(t *testing.T) {
 	m.set("wal-dir", "/var/lib/fast/wal")
 	m.write()
 	m.comesUp()
-	m.installEtcdutl()
 
 	m.expect("etcd-monitor ctl --local snapshot save /run/b.db; etcd-monitor ctl snapshot restore /run/b.db | sh", 1, "move its --wal-dir")
 }
@@ -168,7 +151,7 @@ func TestStepDetectsDataDirInUse(t *testing.T) {
 	m := usual(t, variables)
 	m.Write("/run/empty", empty(dataDir))
 	m.Write("/run/by-link", empty("/run/it's a link"))
-	m.Run(`ln -s ` + dataDir + ` "/run/it's a link"; sh /run/empty`)
+	m.Run(`ln -s ` + dataDir + ` "/run/it's a link"; sh /run/empty; rm ` + dataDir + "/member")
 
 	m.comesUp()
 	m.expect("sh /run/by-link", 1, "in use")

@@ -1,13 +1,10 @@
 package hosttest
 
 import (
-	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
 	"time"
-
-	"go.yaml.in/yaml/v4"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
@@ -108,31 +105,13 @@ func TestRepairQuorumRecoversLastSurvivor(t *testing.T) {
 		m.expect(diagnose, 4, "quorum_lost", "ctl --local repair quorum")
 	}
 
-	// etcd also takes JSON, which is not valid with a line after its end.
-	const repair = "etcd-monitor ctl --local repair quorum"
-	asYAML := m.Read("/etc/etcd.yml")
-	m.Write("/etc/etcd.yml", jsonOf(t, asYAML))
+	// Only the group lets etcd into this data directory, and the machine has no etcdutl.
 	m.installSystemctl()
-	plan := m.expect(repair, 0, "!/etc/etcd.yml")
-	if said, _ := m.Try(m.stepIn(plan, step.Found) + " --dry-run"); !strings.Contains(plan+said, "force-new-cluster: true") {
-		t.Errorf("nothing says how to force a new cluster with this file:\n%s%s", plan, said)
-	}
-	m.Write("/etc/etcd.yml", asYAML)
+	m.Run("chown root:etcd " + dataDir + "; chmod 770 " + dataDir + "; ! command -v etcdutl || mount --bind /bin/false $(command -v etcdutl)")
+	plan := m.expect("etcd-monitor ctl --local repair quorum", 0, "On node-a, restore the member's data")
+	m.expect(m.stepIn(plan, step.Found), 0, "The step has succeeded")
 
-	plan = m.expect(repair, 0, "On node-a, keep a copy")
-	m.expect(m.stepIn(plan, step.Found), 0, "by way of /etc/etcd.yml", "!ETCD_FORCE_NEW_CLUSTER")
-
-	m.expect("etcd-monitor ctl --local put new yes && etcd-monitor ctl --local get kept", 0, "kept\nyes\n")
-	m.expect("cat /etc/etcd.yml", 0, "!force-new-cluster")
-}
-
-func jsonOf(t *testing.T, text string) string {
-	t.Helper()
-	var keys map[string]any
-	etcdtest.OK(t, yaml.Unmarshal([]byte(text), &keys))
-	converted, err := json.MarshalIndent(keys, "", "  ")
-	etcdtest.OK(t, err)
-	return string(converted)
+	m.expect(m.client(time.Minute)+"put new yes && etcd-monitor ctl --local get kept", 0, "kept\nyes\n")
 }
 
 // TestDiagnoseFindsStoppedMembersOnOneHost runs all members on one host, as a user who is trying out etcd might.
@@ -160,7 +139,7 @@ func TestDiagnoseFindsStoppedMembersOnOneHost(t *testing.T) {
 
 	m.Run("pkill -KILL -f 'etcd --name=[b]'")
 	m.expect(diagnose, 4, "quorum_lost", "ctl --local repair quorum")
-	m.expect("etcd-monitor ctl --local repair quorum", 0, "On a, keep a copy")
+	m.expect("etcd-monitor ctl --local repair quorum", 0, "On a, restore the member's data")
 }
 
 // TestPlansAreCheckedAgainstHostSettings gives a member the data of another cluster, while the peers in its settings

@@ -124,6 +124,7 @@ func ofData() (all []spoil) {
 		spoil{name: "directory of the certificates closed", names: []string{pki[:len(pki)-1]}, byCommands: true, do: script("chown root " + pki + "; chmod 700 " + pki)},
 		spoil{name: "data missing", names: names, byCommands: true, do: script("rm -r " + dataDir)},
 		spoil{name: "data is a file", names: names, do: script("rm -r " + dataDir + "; touch " + dataDir)},
+		spoil{name: "data emptied by a plan", names: []string{"member is a file"}, do: script("rm -r " + dataDir + "/member; touch " + dataDir + "/member")},
 		spoil{name: "data read-only", names: names, byCommands: true, do: script(remount + "mount -o remount,ro " + dataDir)},
 		spoil{
 			name: "disk full", names: names, also: []check.ID{check.DiskFull, check.OutOfDiskSpace, check.ErrorSurvived},

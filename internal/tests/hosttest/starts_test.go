@@ -39,7 +39,8 @@ func TestStepsChangeHowRealSystemdStartsEtcd(t *testing.T) {
 			u.raiseQuota()
 			u.defragmentOffline()
 			u.replace()
-			u.forceNewCluster()
+			u.repairQuorum()
+			u.bootEmptied()
 			u.correctSetting()
 			u.restore()
 			if !hasFlags {
@@ -160,30 +161,32 @@ func (u unit) replace() {
 	u.runsWith("initial-cluster-state")
 }
 
-func (u unit) forceNewCluster() {
+func (u unit) repairQuorum() {
 	u.Run("kill -KILL $(cat /run/b.pid /run/c.pid)")
 	etcdtest.Eventually(u.t, time.Minute, "it has no leader", func() bool {
 		status, _ := u.Try(u.client(time.Second) + "endpoint status -w fields")
 		return strings.Contains(status, `"Leader" : 0`)
 	})
-	found := u.stepIn(u.Run("etcd-monitor ctl --local repair quorum"), step.Found)
+	plan := u.Run("etcd-monitor ctl --local repair quorum")
 
-	if u.hasFlags {
-		u.edit("force-new-cluster", "false")
-		u.expect(found, 1, "remove --force-new-cluster")
-		u.Run("systemctl is-active etcd")
-		u.set("force-new-cluster", "")
-	}
-
-	// Another etcd on the machine could start at the same moment, and must not inherit the setting.
-	u.Write(unitFile+".d/watch.conf", "[Service]\nExecStartPre=+/bin/sh -c 'systemctl show-environment >/run/inherited'\n")
 	u.edit("snapshot-count", "5001")
-	u.Run(found)
+	u.Run(u.stepIn(plan, step.Found))
 	u.runsWith("snapshot-count")
-	u.expect("cat /run/inherited; rm -r "+unitFile+".d", 0, "!FORCE")
+}
 
-	u.Run("systemctl restart etcd")
-	u.expect("cat /proc/$(systemctl show --value -p MainPID etcd)/environ", 0, "!FORCE_NEW_CLUSTER=true")
+// bootEmptied treats the machine as one that a recovery empties, and starts etcd as a boot would. It then undoes that.
+func (u unit) bootEmptied() {
+	u.edit("initial-cluster-state", "new")
+	u.Run("systemctl daemon-reload")
+
+	empty := platform.Site{Name: platform.Systemd, DataDir: dataDir}.Step(step.Empty)
+	u.expect("rm -r "+dataDir+".old.*; "+empty.Call(), 0, "to existing", "!create the file")
+	u.expect("systemctl start etcd", 1)
+	u.expect("ls "+dataDir+"/member", 0, "!wal")
+
+	u.Run("rm -r " + dataDir + "/member; mv " + dataDir + ".old.*/member " + dataDir + "; systemctl start etcd")
+	u.set("initial-cluster-state", "existing")
+	u.runsWith("initial-cluster-state")
 }
 
 // correctSetting follows the steps for a running member and for one that has failed to start.

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"path/filepath"
 
@@ -182,6 +183,13 @@ func (c Contents) CheckPages(ctx context.Context, file, work string) error {
 // Members returns the member list in the backup's database.
 func (c Contents) Members(file, work string) ([]cluster.ListedMember, error) {
 	return inspect(c.unpack, file, work, datadir.Members)
+}
+
+// LastPuts returns the last n puts in the backup, newest first.
+func (c Contents) LastPuts(file, work string, n int) ([]datadir.Put, error) {
+	return inspect(c.unpack, file, work, func(database string) ([]datadir.Put, error) {
+		return (&datadir.Database{File: database}).LastPuts(n, math.MaxInt64)
+	})
 }
 
 // Kubernetes reports whether the backup contains data written by Kubernetes.

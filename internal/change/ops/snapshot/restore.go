@@ -24,6 +24,8 @@ type Restore struct {
 	Members []backup.Member
 	// Listed is the member list in the backup, by which steps recognise a machine's data. It is nil if it is unknown.
 	Listed []cluster.ListedMember
+	// Target is the cluster that the plan was compared with, or nil.
+	Target *Target
 	// Token distinguishes the new cluster from all others, so that members of the
 	// old one that are still running cannot join it by mistake.
 	Token string
@@ -32,8 +34,6 @@ type Restore struct {
 	Bump int64
 	// RaiseTo takes the place of Bump if the backup's revision is unknown. Each member then works out the difference.
 	RaiseTo int64
-	// WithoutBump is the command that prints this plan without Bump, for an etcdutl that is too old.
-	WithoutBump string
 	// Kubernetes is true if the steps must also stop and start its API servers.
 	Kubernetes bool
 	// Revision and Keys describe the restored data, for the last step. They are 0 and nil if they are unknown.
@@ -60,6 +60,10 @@ type Restore struct {
 	// CtlIsLocal is true if Ctl works only on the host of a member.
 	CtlIsLocal bool
 }
+
+// TokenFor returns the token of the cluster that a plan creates. It determines the members' IDs, by which the steps
+// tell restored data from that of an earlier plan.
+func TokenFor(site platform.Site) string { return "etcd-cluster-" + site.PlanID }
 
 // StageDir is where a restore waits within the data directory, until the old data has been moved aside.
 const StageDir = "/member.restoring"

@@ -3,6 +3,8 @@ package snapshot
 import (
 	"slices"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 )
@@ -40,6 +42,18 @@ func EndpointsAfter(endpoints []string, old, planned []backup.Member) (after []s
 		return nil
 	}
 	return after
+}
+
+// EndpointsBeside returns the endpoints of a cluster that is restored beside another one, whose members are given. It
+// returns nil if they are unknown, because the two share their hosts.
+func EndpointsBeside(others []cluster.ListedMember, planned []backup.Member) []string {
+	var taken []string
+	for _, m := range others {
+		taken = append(taken, m.ClientURLs...)
+	}
+	return lists.Filter(OnHostsOf(taken, planned...), func(url string) bool {
+		return !cluster.IsLocal(url) && !slices.Contains(taken, url)
+	})
 }
 
 func peerHosts(members []backup.Member) (hosts []string) {

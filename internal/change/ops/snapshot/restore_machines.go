@@ -1,9 +1,9 @@
 package snapshot
 
 import (
-	"cmp"
 	"slices"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
@@ -33,6 +33,9 @@ func (r Restore) machineOf(i int) step.Machines {
 	if !slices.ContainsFunc(r.Members, r.moves) {
 		machines.Others = append(machines.Others, r.leaving()...)
 	}
+	if r.Target.IsBystander() {
+		machines.Others = append(machines.Others, residents(r.Target.Members, "")...)
+	}
 	return machines
 }
 
@@ -46,20 +49,35 @@ func (r Restore) formerMachines() step.Machines {
 	return machines
 }
 
-// formerMembers names the machines of the step that retires old members.
-const formerMembers = "former members and learners"
+// FormerMembers names the machines of the step that retires old members.
+const FormerMembers = "former members and learners"
 
-// leaving returns the old members whose addresses the restored cluster does not use.
-func (r Restore) leaving() (members []step.Member) {
-	for _, old := range r.Listed {
-		if slices.ContainsFunc(r.Members, func(m backup.Member) bool { return sharesPeerURL(m, old) }) {
-			continue
-		}
-
-		name := cmp.Or(cluster.SafeLabel(old.Name), old.ID.String())
-		members = append(members, step.Member{Name: name, IDs: []step.ID{step.ID(old.ID)}, PeerURLs: old.PeerURLs, Step: formerMembers})
+// leaving returns the old members whose addresses the restored cluster does not use. The target knows them best. Of
+// those in the backup, none counts that belongs to a cluster which the plan leaves alone.
+func (r Restore) leaving() []step.Member {
+	if r.Target != nil && r.Target.IsReplaced {
+		return residents(r.Target.Former, FormerMembers)
 	}
-	return members
+
+	leaves := func(m cluster.ListedMember) bool { return !r.isPlanned(m) && !r.isInTarget(m) }
+	return residents(lists.Filter(r.Listed, leaves), FormerMembers)
+}
+
+// residents describes the machines of old members. itsStep names the step for them, or is "".
+func residents(old []cluster.ListedMember, itsStep string) []step.Member {
+	return lists.Map(old, func(m cluster.ListedMember) step.Member {
+		return step.Member{Name: LabelOf(m), IDs: []step.ID{step.ID(m.ID)}, PeerURLs: m.PeerURLs, Step: itsStep}
+	})
+}
+
+func (r Restore) isPlanned(old cluster.ListedMember) bool {
+	return slices.ContainsFunc(r.Members, func(m backup.Member) bool { return sharesPeerURL(m, old) })
+}
+
+func (r Restore) isInTarget(old cluster.ListedMember) bool {
+	return r.Target != nil && slices.ContainsFunc(r.Target.Members, func(m cluster.ListedMember) bool {
+		return m.ID == old.ID || sharesURL(m.PeerURLs, old.PeerURLs)
+	})
 }
 
 // oldIDsOf returns the IDs that the members had in the old cluster. A member may have got another name or address.
@@ -78,5 +96,5 @@ func (r Restore) moves(m backup.Member) bool {
 }
 
 func sharesPeerURL(m backup.Member, old cluster.ListedMember) bool {
-	return slices.ContainsFunc(m.PeerURLs, func(url string) bool { return slices.Contains(old.PeerURLs, url) })
+	return sharesURL(m.PeerURLs, old.PeerURLs)
 }

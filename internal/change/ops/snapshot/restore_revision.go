@@ -1,10 +1,7 @@
 package snapshot
 
 import (
-	"bytes"
-	"context"
 	"fmt"
-	"os/exec"
 	"strconv"
 	"time"
 
@@ -55,26 +52,6 @@ func (r Restore) bumpAmount() string {
 
 // restartWatchers is the price of a restore that does not raise the revision.
 const restartWatchers = "restart every program that watches keys, or it will miss new writes without any error"
-
-// TooOld says what to do about an etcdutl that lacks --bump-revision, which came with 3.5.10. The text follows an
-// article. withoutBump is [Restore.WithoutBump].
-func TooOld(withoutBump string) string {
-	return "etcdutl on this machine is too old to raise the revision. Install 3.5.10 or later. " +
-		"Or use another plan on all machines, and afterwards " + restartWatchers + ". To print that plan: " + withoutBump
-}
-
-// EtcdutlIsTooOld reports whether the etcdutl in PATH lacks --bump-revision. It returns false if there is
-// none that answers, which the steps report on the machines that need one.
-func EtcdutlIsTooOld(ctx context.Context) bool {
-	const timeout = 5 * time.Second
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-
-	cmd := exec.CommandContext(ctx, "etcdutl", "help", "snapshot", "restore")
-	cmd.WaitDelay = time.Second // It may be a wrapper whose child keeps the output open.
-	help, err := cmd.CombinedOutput()
-	return err == nil && !bytes.Contains(help, []byte("mark-compacted"))
-}
 
 // Keyspace summarises the keys in a backup. A packed backup, or the database of a running member, is first copied
 // under work.

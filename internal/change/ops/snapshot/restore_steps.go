@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
@@ -35,10 +37,15 @@ func (r Restore) Steps() (plan []step.Entry, _ error) {
 	for i := range r.Members {
 		plan = append(plan, r.prepareEntry(i))
 	}
+	plan = append(plan, r.swapEntry())
+	if !r.Target.IsBystander() || len(r.leaving()) > 0 {
+		plan = append(plan, r.retireEntry())
+	}
+
 	expected := step.Expected{
 		Members: Planned(r.Members), ClusterID: r.ClusterID(), Revision: r.Revision, Keys: r.Keys, IsAmbiguous: r.TokenIsGiven,
 	}
-	return append(plan, r.swapEntry(), r.retireEntry(), r.startEntry(), r.lastEntry(expected)), nil
+	return append(plan, r.startEntry(), r.lastEntry(expected)), nil
 }
 
 func (r Restore) backupAt(file string) step.Backup {
@@ -52,7 +59,7 @@ func (r Restore) copyEntry(does, text, from, to string) step.Entry {
 	return step.Entry{Outline: step.ThisMachine + ": " + does, Text: text, Step: &s}
 }
 
-// restoring returns a step that may have to run etcdutl.
+// restoring returns a step that may have to restore the backup.
 func (r Restore) restoring(do step.Action) step.Step {
 	s := r.Site.Step(do)
 	s.Backup = r.backupAt(r.File)
@@ -60,18 +67,14 @@ func (r Restore) restoring(do step.Action) step.Step {
 	return s
 }
 
-// Arguments returns what etcdutl needs on all members alike.
+// Arguments returns what the restore needs on all members alike.
 func (r Restore) Arguments() step.Restore {
-	arguments := step.Restore{InitialCluster: InitialCluster(r.Members), Token: r.Token, Bump: r.Bump, RaiseTo: r.RaiseTo}
-	if r.RaisesRevision() {
-		arguments.WithoutBump = r.WithoutBump
-	}
-	return arguments
+	return step.Restore{InitialCluster: InitialCluster(r.Members), Token: r.Token, Bump: r.Bump, RaiseTo: r.RaiseTo}
 }
 
 func (r Restore) prepareEntry(i int) step.Entry {
 	m, s := r.Members[i], r.restoring(step.Prepare)
-	s.Machines = r.machineOf(i)
+	s.Machines, s.Member.IDs = r.machineOf(i), idsOf(r.Listed)
 
 	entry := step.Entry{
 		Outline: m.Name + ": restores the backup next to the old data",
@@ -115,11 +118,16 @@ func (r Restore) swapEntry() step.Entry {
 func (r Restore) retireEntry() step.Entry {
 	s := r.Site.Step(step.Retire)
 	s.Machines, s.Quorum = r.formerMachines(), r.Quorum
-	s.Member.IDs = lists.Map(r.Listed, func(old cluster.ListedMember) step.ID { return step.ID(old.ID) })
+	s.Member.IDs = append(idsOf(r.Listed), step.IDs(s.Machines.Own...)...)
+
+	machines, such := FormerMembers+", if any", "that of a learner"
+	if names := lists.Map(s.Machines.Own, func(m step.Member) string { return m.Name }); len(names) > 0 {
+		machines, such = FormerMembers+" ("+strings.Join(names, ", ")+")", "that of "+english.WordSeries(names, "and")
+	}
 
 	entry := step.Entry{
-		Outline: formerMembers + ", if any: stops etcd, disables any unit",
-		Text:    "On any other machine of the old cluster, such as that of a learner, stop etcd. It must never start again with its old data.",
+		Outline: machines + ": stops etcd, disables any unit",
+		Text:    "On any other machine of the old cluster, such as " + such + ", stop etcd. It must never start again with its old data.",
 		Step:    &s, After: r.Site.StopByHand(),
 	}
 	if entry.After != "" && r.Quorum == nil { // Nothing is left to run, or to guard.
@@ -150,6 +158,13 @@ func (r Restore) startEntry() step.Entry {
 
 func (r Restore) lastEntry(expected step.Expected) step.Entry {
 	s := r.Site.Step(step.Verify)
-	s.Ctl = r.Ctl
+	s.Ctl, expected.Former = r.Ctl, r.Target.Witnesses()
+	if r.Target.IsBystander() {
+		expected.Bystander = step.ID(r.Target.Members[0].ID)
+	}
 	return step.LastEntry(s, expected, r.CtlIsLocal)
+}
+
+func idsOf(members []cluster.ListedMember) []step.ID {
+	return lists.Map(members, func(m cluster.ListedMember) step.ID { return step.ID(m.ID) })
 }

@@ -12,6 +12,7 @@ import (
 	"go.etcd.io/etcd/etcdutl/v3/snapshot"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/logging"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/step"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/census"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/datadir"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
@@ -25,7 +26,7 @@ import (
 // database, so the hash check is skipped.
 //
 // If less than minFree bytes would stay free, the error wraps ENOSPC; see [Options].
-func testRestore(ctx context.Context, r *backup.Record, file, work string, minFree int64) (err error) {
+func testRestore(ctx context.Context, r *backup.Record, file, work string, minFree int64) error {
 	info, err := os.Stat(file)
 	if err != nil {
 		return err
@@ -45,17 +46,14 @@ func testRestore(ctx context.Context, r *backup.Record, file, work string, minFr
 		return err
 	}
 
-	defer recoverAsError(&err, file+" cannot be restored in "+work)
-	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
-
 	const peer = "http://127.0.0.1:2380" // a placeholder, as the member is never started
 	data := filepath.Join(directory, "data")
-	etcdutl := snapshot.NewV3(logging.SilentZap())
-	if err := etcdutl.Restore(snapshot.RestoreConfig{
-		SnapshotPath: file, Name: "proof", OutputDataDir: data,
-		PeerURLs: []string{peer}, InitialCluster: "proof=" + peer, InitialClusterToken: "proof",
-		SkipHashCheck: r.Copied,
-	}); err != nil {
+	proof := MemberData{
+		From: datadir.Committed{Database: file}, Copied: r.Copied,
+		Member:  step.Member{Name: "proof", PeerURLs: []string{peer}},
+		Cluster: step.Restore{InitialCluster: "proof=" + peer, Token: "proof"},
+	}
+	if err := WriteMemberData(ctx, proof, data); err != nil {
 		return fmt.Errorf("%s cannot be restored: %w", file, err)
 	}
 
