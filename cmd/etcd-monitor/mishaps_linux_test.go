@@ -95,7 +95,7 @@ var withoutMishapRow = map[string]string{
 	"member promote":   "it differs from member add only in its steps",
 	"member replace":   "it differs from member add only in its steps",
 	"member update":    "it differs from member add only in its steps",
-	"ok-to-stop":       "it only reads",
+	"ok-to-stop":       "it stores nothing, and the tests of package ctl interrupt its handover",
 	"repair corrupt":   "it differs from repair nospace only in its steps",
 	"repair quorum":    "it only prints commands",
 	"snapshot remove":  "it removes files as snapshot save --keep does",

@@ -65,12 +65,6 @@ func HeardFrom(before, after Digest, peer ID) Opt[bool] {
 	return KnownIf(bytes > 0, known)
 }
 
-// LacksLink reports whether a member lists active or lost peers, but not this one as active.
-func (d Digest) LacksLink(peer ID) bool {
-	active := d.byPeer(DigestPeerActive)
-	return len(active) > 0 && active[peer].Or(0) == 0
-}
-
 // PeerLinksOf returns the small part of a digest that the functions in this file read.
 func PeerLinksOf(d Digest) Digest {
 	links := Digest{At: d.At}

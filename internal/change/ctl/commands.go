@@ -55,7 +55,7 @@ func commands() []command {
 		{name: "member update", help: memberUpdateHelp, add: plannedCommand(declareMemberUpdateArgs), formats: []string{"protobuf"}, printsMembers: true},
 		{
 			name: "ok-to-stop", help: okToStopHelp, add: addOKToStop,
-			example: "etcd-monitor ctl ok-to-stop --local --wait=5m && systemctl restart etcd",
+			example: "etcd-monitor ctl ok-to-stop --local --hand-over --wait=5m && systemctl restart etcd",
 		},
 		{name: "repair corrupt", help: repairCorruptHelp, add: withTrustFlag(plannedCommand(declareRepairCorruptArgs))},
 		{name: "repair nospace", help: repairNoSpaceHelp, add: addRepairNoSpace},

@@ -27,7 +27,7 @@ var commandSamples = map[string]struct{ args, reads string }{
 	"member remove":    {"m0 --dry-run", "dry-run yes hex trust"},
 	"member replace":   {"m0 new --peer-urls=http://127.0.0.1:2 --dry-run", "dry-run yes peer-urls trust"},
 	"member update":    {"m0 --peer-urls=http://127.0.0.1:2 --dry-run", "dry-run yes peer-urls hex"},
-	"ok-to-stop":       {"m0", "wait"},
+	"ok-to-stop":       {"m0", "wait hand-over"},
 	"repair corrupt":   {"--dry-run", "dry-run yes trust"},
 	"repair quorum":    {"", "data-dir snapshot use member-data-dir initial-cluster kubernetes out"},
 	"repair nospace":   {"--dry-run", "dry-run yes keep-revisions allow-outage ignore-watchers db-quota-bytes ignore-disk-space"},

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"sync"
 
 	"github.com/alecthomas/kingpin/v2"
 
@@ -24,6 +23,9 @@ func addOKToStop(cmd *kingpin.CmdClause, t *target) cli.Action {
 	var q ops.StopQuestion
 	cmd.Arg("members", "Names, IDs or peer URLs of the members to stop together. With --local, the default is this host's members.").StringsVar(&q.Members)
 	cli.SetFlag(cmd, &q.Wait, "wait", "", "Wait this long for a yes, such as 5m.", cli.Duration(0)).PlaceHolder("DURATION")
+	cmd.Flag("hand-over", "If one of the members is the leader, transfer leadership to a member that stays, "+
+		"and check again. Transfer it back if the answer is then no. Without this flag, the leader gets a no.").
+		BoolVar(&q.HandOver)
 	return func(ctx context.Context, stdout, stderr io.Writer) error { return t.okToStop(ctx, q, stdout, stderr) }
 }
 
@@ -39,12 +41,9 @@ func (t *target) okToStop(ctx context.Context, q ops.StopQuestion, stdout, stder
 		return cli.UsageError(errors.New("name the members to stop, or add --local for this host's member"))
 	}
 
-	var announce sync.Once
-	a, err := c.OKToStop(ctx, q, func(a ops.StopAnswer) {
-		announce.Do(func() { fmt.Fprintf(stderr, "etcd-monitor: waiting up to %s: %s\n", q.Wait, a.Reason) })
-	})
+	a, err := c.OKToStop(ctx, q, func(notice string) { fmt.Fprintln(stderr, "etcd-monitor: "+notice) })
 	if err != nil {
-		return cli.Interrupted(ctx, errors.New("interrupted without a yes"))
+		return cli.Interrupted(ctx, err)
 	}
 
 	if t.output == "json" {

@@ -270,8 +270,13 @@ func (f *Facts) withLeaderLast(members []*cluster.Member) []*cluster.Member {
 // bestTransferee returns the best successor to the leader, which is the healthy voter with the smallest lag,
 // or nil if there is none. Voters with an unknown lag rank last.
 func (f *Facts) bestTransferee(leader cluster.ID) *cluster.Member {
+	return leastBehind(f.healthyVoters(leader))
+}
+
+// leastBehind returns the member with the least lag, or nil if there are no members.
+func leastBehind(members []*cluster.Member) *cluster.Member {
 	var best *cluster.Member
-	for _, m := range f.healthyVoters(leader) {
+	for _, m := range members {
 		if best == nil || m.Lag.Or(math.MaxUint64) < best.Lag.Or(math.MaxUint64) {
 			best = m
 		}

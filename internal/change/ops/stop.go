@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -18,17 +19,22 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
+// A linearizable read shows that a member and the leader reach each other, in both directions. Followers exchange no
+// messages, so nothing shows whether they could elect a new leader. A yes therefore requires that the leader stays,
+// and that a majority of the voters stays too and has just served such a read.
+
 // stopMetricsTimeout limits the wait for metrics, so that a silent port does not let the look grow old.
 const stopMetricsTimeout = time.Second
 
 // NoLockNote goes with every StopAnswer.
-const NoLockNote = "This only reads and is no lock: two callers at the same time can both get a yes."
+const NoLockNote = "This is no lock: two callers at the same time can both get a yes."
 
 // StopQuestion asks whether members may be stopped together.
 type StopQuestion struct {
-	Members []string
-	Host    *host.Host    // its members are meant if Members is empty
-	Wait    time.Duration // for a yes
+	Members  []string
+	Host     *host.Host    // its members are meant if Members is empty
+	Wait     time.Duration // for a yes
+	HandOver bool          // whether the leadership may be moved to a member that stays
 }
 
 // StopAnswer answers a StopQuestion.
@@ -42,32 +48,80 @@ type StopAnswer struct {
 	Note           string   `json:"note"`
 }
 
-// OKToStop looks at the cluster until the answer is yes, waiting cannot help, or the wait is over. It calls waiting
-// for each no that it waits out. The only error is that of ctx.
-func (c *Cluster) OKToStop(ctx context.Context, q StopQuestion, waiting func(StopAnswer)) (a StopAnswer, err error) {
-	start, lastHope := time.Now(), time.Now()
-	_, err = c.looker.Until(ctx, func(l *look.Look) bool {
-		brief, cancel := context.WithTimeout(ctx, stopMetricsTimeout)
-		defer cancel()
-		f := c.factsOf(brief, l.Verdict)
+// stopDecision is a StopAnswer with what the next step needs to know.
+type stopDecision struct {
+	StopAnswer
 
-		if a = f.answerStop(q); a.OK {
-			if err := c.checkNoOperation(ctx, &f); err != nil {
-				a.OK, a.WaitingCanHelp, a.Reason = false, true, err.Error()
-			}
-		}
-		if a.WaitingCanHelp && time.Since(start) < q.Wait && ctx.Err() == nil {
+	leadership cluster.Claim
+	// lacksFlag is true if the leader is to be stopped, but may not hand over.
+	lacksFlag bool
+	// transferee is the member to hand over to. It is nil unless only the leadership is in the way of a yes.
+	transferee *cluster.Member
+}
+
+var errNoYes = errors.New("interrupted without a yes")
+
+// OKToStop looks at the cluster until the answer is yes, waiting cannot help, or the wait is over. It hands over at
+// most once, because each attempt costs two elections. It calls notify when it begins to wait, and before it hands
+// over. It returns an error only if ctx has ended.
+func (c *Cluster) OKToStop(ctx context.Context, q StopQuestion, notify func(string)) (StopAnswer, error) {
+	var announce sync.Once
+	d, err := c.awaitStopDecision(ctx, q, func(reason string) {
+		announce.Do(func() { notify(fmt.Sprintf("waiting up to %s: %s", q.Wait, reason)) })
+	})
+	if err != nil || d.transferee == nil {
+		return d.StopAnswer, err
+	}
+
+	notify(d.Leader + " transfers leadership to " + d.transferee.Label)
+	return c.handOverAndAskAgain(ctx, q, d)
+}
+
+// awaitStopDecision only reads. It calls waiting for each no that it waits out.
+func (c *Cluster) awaitStopDecision(ctx context.Context, q StopQuestion, waiting func(string)) (stopDecision, error) {
+	var d stopDecision
+	start, lastHope := time.Now(), time.Now()
+	_, err := c.looker.Until(ctx, func(l *look.Look) bool {
+		previous := d
+		d = c.decideStop(ctx, q, l.Verdict)
+
+		switch {
+		case d.OK:
+			// An election during a look can pair the reads under one leader with the name of another.
+			return previous.OK && previous.leadership == d.leadership
+		case d.lacksFlag, d.transferee != nil:
+			return true
+		case d.WaitingCanHelp && time.Since(start) < q.Wait && ctx.Err() == nil:
 			lastHope = time.Now()
-			waiting(a)
+			waiting(d.Reason)
 			return false
 		}
 
 		// A member may yet be found at another of its URLs.
 		searching := c.opts.Cluster.DiscoverMembers && !allSeen(&l.Verdict) && time.Since(lastHope) < discoveryTimeout
-		waitIsOver := a.WaitingCanHelp && q.Wait > 0
-		return a.OK || waitIsOver || !searching
+		waitIsOver := d.WaitingCanHelp && q.Wait > 0
+		return waitIsOver || !searching
 	})
-	return a, err
+	if err != nil {
+		return stopDecision{}, errNoYes
+	}
+	return d, nil
+}
+
+// decideStop decides from one look and from the cluster lock.
+func (c *Cluster) decideStop(ctx context.Context, q StopQuestion, v cluster.Verdict) stopDecision {
+	brief, cancel := context.WithTimeout(ctx, stopMetricsTimeout)
+	defer cancel()
+	f := c.factsOf(brief, v)
+
+	d := f.answerStop(q)
+	if !d.OK && d.transferee == nil {
+		return d
+	}
+	if err := c.checkNoOperation(ctx, &f); err != nil {
+		d.OK, d.WaitingCanHelp, d.Reason, d.transferee = false, true, err.Error(), nil
+	}
+	return d
 }
 
 // checkNoOperation returns an error if an operation holds the lock, because it may be about to block or remove a member.
@@ -93,11 +147,14 @@ func (c *Cluster) checkNoOperation(ctx context.Context, f *Facts) error {
 }
 
 // answerStop decides from the facts alone.
-func (f *Facts) answerStop(q StopQuestion) StopAnswer {
+func (f *Facts) answerStop(q StopQuestion) stopDecision {
 	stopped, nameErr := f.membersOf(q)
-	a := StopAnswer{Members: append([]string{}, lists.Map(stopped, f.LabelOf)...), Note: NoLockNote}
+	stopsLeader := slices.Contains(stopped, f.Leader.Leader)
+
+	a := stopDecision{leadership: f.Leader}
+	a.Members, a.Note = append([]string{}, lists.Map(stopped, f.LabelOf)...), NoLockNote
 	if leader := f.Leader.Leader; leader != 0 && nameErr == nil {
-		a.Leader, a.Leads = f.LabelOf(leader), new(slices.Contains(stopped, leader))
+		a.Leader, a.Leads = f.LabelOf(leader), new(stopsLeader)
 	}
 
 	others := slices.DeleteFunc(slices.Clone(f.Members), func(m cluster.Member) bool { return !m.Listed || slices.Contains(stopped, m.ID) })
@@ -116,9 +173,21 @@ func (f *Facts) answerStop(q StopQuestion) StopAnswer {
 		a.Reason = f.PrependFailures("specify a user with permission to request the members' status")
 	case stateErr != nil:
 		a.Reason, a.WaitingCanHelp = stateErr.Error(), !isSplit && !f.shutOut()
+	case stopsLeader && !q.HandOver:
+		a.lacksFlag = true
+		a.Reason = a.Leader + " is the leader, and only a change of leader shows whether the others reach each other: " +
+			"add --hand-over"
 	default:
-		a.OK, a.Reason = f.keepQuorum(others)
-		a.WaitingCanHelp = !a.OK && f.mayBecomeQuorum(slices.DeleteFunc(others, f.outOfSight))
+		ready, reason := f.readyVoters(others)
+		a.Reason = reason
+		switch {
+		case len(ready) < f.quorumSize():
+			a.WaitingCanHelp = f.mayBecomeQuorum(slices.DeleteFunc(others, f.outOfSight))
+		case stopsLeader:
+			a.Reason, a.WaitingCanHelp, a.transferee = a.Leader+" is still the leader", true, leastBehind(ready)
+		default:
+			a.OK = true
+		}
 	}
 	return a
 }
@@ -155,32 +224,23 @@ func (f *Facts) mayBecomeQuorum(members []cluster.Member) bool {
 	return len(members) >= cluster.QuorumSize(f.voterCount()+learners)
 }
 
-// keepQuorum reports whether these members would be a quorum now, and why.
-func (f *Facts) keepQuorum(members []cluster.Member) (ok bool, reason string) {
-	var ready []cluster.ID
+// readyVoters returns those of the members on which the quorum can rest now, and says whether they are enough.
+func (f *Facts) readyVoters(members []cluster.Member) (ready []*cluster.Member, reason string) {
 	var problems strings.Builder
 	for _, m := range members {
 		if why := f.unreadyReason(&m); why != "" {
 			fmt.Fprintf(&problems, "; %s: %s", f.describeMember(&m), why)
 		} else {
-			ready = append(ready, m.ID)
+			ready = append(ready, &m)
 		}
 	}
 
-	// Reads show only the links to the present leader. A link works if either side could open it.
-	canLead := func(a cluster.ID) bool {
-		isLinked := func(b cluster.ID) bool { return a == b || !f.Digests[a].LacksLink(b) || !f.Digests[b].LacksLink(a) }
-		return a == f.Leader.Leader || lists.Count(ready, isLinked) >= f.quorumSize()
+	voters := display.Count(f.voterCount(), "voting member")
+	reason = fmt.Sprintf("the quorum needs %d of %s, and %d would remain ready", f.quorumSize(), voters, len(ready))
+	if len(ready) < f.quorumSize() {
+		reason += problems.String()
 	}
-
-	reason = fmt.Sprintf("the quorum needs %d of %s, and %d would remain ready", f.quorumSize(), display.Count(f.voterCount(), "voting member"), len(ready))
-	switch {
-	case len(ready) < f.quorumSize():
-		return false, reason + problems.String()
-	case !slices.ContainsFunc(ready, canLead):
-		return false, reason + ", but they are not connected to each other: check their peer ports and certificates" + problems.String()
-	}
-	return true, reason
+	return ready, reason
 }
 
 // unreadyReason returns why the quorum cannot rest on a member, or "" if it can.

@@ -79,6 +79,21 @@ var taskDrills = []Drill{{
 		}
 	},
 }, {
+	Name:    "task: restart each member while it leads",
+	Follows: []string{RollingRestart},
+	Quick:   true,
+	Run: func(s *Site) {
+		for _, m := range s.Machines() {
+			m.MakeLeader()
+			m.RestartAsPrinted(func() {
+				if m.Running() {
+					s.T.Errorf("%s was skipped", m.Name())
+				}
+			})
+		}
+		s.AwaitRecovery(3)
+	},
+}, {
 	Name:         "task: v2 data keep 3.6 from starting",
 	Follows:      []string{RollingRestart, v2Data, upgrade},
 	OnlyReleases: []string{"3.5"},
