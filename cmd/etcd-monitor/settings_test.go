@@ -41,7 +41,7 @@ func guardedEtcd(t *testing.T) *strings.Replacer {
 func TestConnectionSettingsTakeEffectOnEveryPath(t *testing.T) {
 	suite.Integration(t)
 	binary, fill := buildtest.Program(t, buildtest.Exporter), guardedEtcd(t)
-	repair := regexp.MustCompile(`"etcd-monitor (ctl [^"]* repair nospace)"`)
+	repair := regexp.MustCompile(`"etcd-monitor (ctl [^"]* repair nospace --allow-outage)"`)
 
 	for name, c := range map[string]struct {
 		file, flags string
@@ -108,7 +108,7 @@ func TestConnectionSettingsTakeEffectOnEveryPath(t *testing.T) {
 				if command == nil || !strings.Contains(command[1], c.printed) {
 					t.Fatalf("no repair with %q in %s", c.printed, report)
 				}
-				code, plan := runProgram(t, binary, command[1]+" --dry-run --allow-outage", "ETCDCTL_PASSWORD=p@ss:word")
+				code, plan := runProgram(t, binary, command[1]+" --dry-run", "ETCDCTL_PASSWORD=p@ss:word")
 				if code != cli.ExitOK || !strings.Contains(plan, "disarm the NOSPACE alarm") {
 					t.Errorf("%s: exit code %d: %s", command[1], code, plan)
 				}

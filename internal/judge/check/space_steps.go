@@ -42,8 +42,13 @@ func freeSpace(s *Situation, f Finding) []display.Step {
 		return []display.Step{{Text: "Only learners are responding, and they reject the commands that free space. " +
 			"Add the client URL of a voting member to the endpoints, and run this diagnosis again."}}
 	case raised && !cluster.IsFalse(v.HasQuorum):
-		repair := display.Do("Free up space and disarm the alarm. This command prints its plan and asks before it changes anything. "+
-			"If it refuses or cannot finish, it prints what to run next:", s.ctl("repair nospace"+space.QuotaFlag(s.Quotas)))
+		text, command := "Free up space and disarm the alarm. ", "repair nospace"
+		if hasNoSpareVoter := v.Voters.OK && v.Voters.V < 3; hasNoSpareVoter {
+			text += "All clients will have to wait during a defragmentation. "
+			command += " --allow-outage"
+		}
+		repair := display.Do(text+"This command prints its plan and asks before it changes anything. "+
+			"If it refuses or cannot finish, it prints what to run next:", s.ctl(command+space.QuotaFlag(s.Quotas)))
 		return slices.Concat(s.withDefragmentationCaution(repair), rootRoleNote(s), preventRefill(s))
 	case !cluster.IsTrue(v.HasQuorum) || len(voters) == 0:
 		return singleStep("Space can only be freed with a quorum, so restore the quorum first.")

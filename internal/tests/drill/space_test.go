@@ -221,7 +221,6 @@ var noSpaceAsPrinted = []Drill{{
 		m1.Run("export ETCDCTL_ENDPOINTS=$ETCDCTL_ENDPOINTS," + m1.ClientURL())
 
 		refusal := m1.RunExpectingFailure(diagnosedRepair(m1))
-		refusal = m1.RunExpectingFailure(quoted(s, refusal, "repair nospace")[0])
 		learner.Run(quoted(s, refusal, `"do":"defragment"|repair nospace`)...)
 		relieved(s, 1)
 	},
@@ -247,8 +246,7 @@ var noSpaceAsPrinted = []Drill{{
 		m1 := overflow(s, sameKeys)
 		withBackups(s, writeLogins(s)+", "+operationsLogin+", db_quota_bytes: 16MiB, metrics_urls: [http://"+freeport.For(s.T)+"]")
 
-		refusal := m1.RunExpectingFailure(diagnosedRepair(m1, "--config.file=monitor.yml"))
-		m1.Run(quoted(s, refusal, "repair nospace")...)
+		m1.Run(diagnosedRepair(m1, "--config.file=monitor.yml"))
 		relieved(s, 1)
 	},
 }, {

@@ -251,8 +251,8 @@ func TestMemberInContainerIsVerifiedAtDefaultEndpoint(t *testing.T) {
 	m.expect("etcd-monitor ctl --insecure-skip-tls-verify --endpoints=https://localhost:2379 put a b", 1, "space exceeded")
 
 	report := m.expect(diagnose+" --cacert="+pki+"ca.crt", 4, "alarm_active", "!"+string(check.CertificateWrongName))
-	repair := regexp.MustCompile(`etcd-monitor ctl .* repair nospace`).FindString(report)
-	m.expect(repair+" --dry-run --allow-outage", 0, "Plan for cluster")
+	repair := regexp.MustCompile(`etcd-monitor ctl .* repair nospace.*`).FindString(report)
+	m.expect(repair+" --dry-run", 0, "Plan for cluster")
 }
 
 func TestDiagnoseReportsBrokenUnitsAndManifests(t *testing.T) {
