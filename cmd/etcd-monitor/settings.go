@@ -74,7 +74,7 @@ func (s *settings) load(ctx context.Context, loader cli.Loader) (*config.File, [
 
 	file, warnings, err := cli.LoadConfig(ctx, loader, s.file, o)
 	if err == nil && s.local {
-		file, _, s.localSummary, err = cli.LocalMembers(ctx, file)
+		file, _, s.localSummary, err = cli.LocalMembers(ctx, file, false)
 	}
 	return file, warnings, err
 }

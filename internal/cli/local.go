@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/local"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
@@ -26,7 +27,10 @@ const OverriddenByLocal = "ETCDCTL_ENDPOINTS"
 
 // LocalMembers implements --local. It returns the configuration with its clusters replaced by those that have a member
 // on this host, the host with the local members of each cluster by name, and a one-line summary of what was found.
-func LocalMembers(ctx context.Context, file *config.File) (_ *config.File, _ map[string]*host.Host, found string, _ error) {
+// addsLogin says that the caller will add a password or a token that the configuration lacks.
+func LocalMembers(
+	ctx context.Context, file *config.File, addsLogin bool,
+) (_ *config.File, _ map[string]*host.Host, found string, _ error) {
 	if file.HasExplicitEndpoints() {
 		return nil, nil, "", UsageError(errors.New("--local cannot be combined with endpoints from a flag, an ETCD_MONITOR_* variable or the configuration"))
 	}
@@ -42,6 +46,7 @@ func LocalMembers(ctx context.Context, file *config.File) (_ *config.File, _ map
 	for i, h := range hosts {
 		m := h.Members[0]
 		byName[clusters[i].Name] = h
+		clusters[i] = h.WithPeerHosts(clusters[i])
 		if strings.HasPrefix(m.Connection.Endpoint, "http:") && m.InContainer { // Plain HTTP does not need the container's TLS files, which only this process can open.
 			clusters[i].TLS = file.Clusters()[0].TLS
 		}
@@ -54,13 +59,31 @@ func LocalMembers(ctx context.Context, file *config.File) (_ *config.File, _ map
 		case m.Foreign, strings.HasPrefix(clusters[i].TLS.CAFile, host.OwnFDPrefix):
 			return nil, nil, "", fmt.Errorf("--local: no systemd unit or manifest was found for %s: to connect to it anyway, use --endpoints=%s", m.Describe(), m.Connection.Endpoint)
 		}
-		found = strings.TrimSpace(found + " " + h.Summary(clusters[i]) + Doubts(h))
+
+		var withheld string
+		if hasLogin := addsLogin || clusters[i].Auth.Enabled() || clusters[i].Operations.Username != ""; hasLogin {
+			clusters[i], withheld = withoutUnlistedPeers(clusters[i], h)
+		}
+		found = strings.TrimSpace(found + " " + h.Summary(clusters[i]) + withheld + Doubts(h))
 	}
 
 	if os.Getenv(OverriddenByLocal) != "" {
 		found += " --local overrides " + OverriddenByLocal + "."
 	}
 	return file.WithClusters(clusters), byName, found, nil
+}
+
+// withoutUnlistedPeers returns c without the endpoints that no member list confirms, because they may belong to
+// strangers by now. If there were any, it also returns a sentence about them, preceded by a space.
+func withoutUnlistedPeers(c config.Cluster, h *host.Host) (_ config.Cluster, note string) {
+	unlisted := h.EndpointsFromSettings()
+	if len(unlisted) == 0 {
+		return c, ""
+	}
+
+	c.Endpoints = lists.Filter(c.Endpoints, func(e string) bool { return !slices.Contains(unlisted, e) })
+	return c, " Hosts that only its settings name get no password: if they are still members, " +
+		"replace --local with --endpoints=" + strings.Join(unlisted, ",") + "."
 }
 
 // Clusters returns one Host for each cluster that has a member on this host. If no etcd is listening at the

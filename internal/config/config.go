@@ -37,6 +37,9 @@ type Cluster struct {
 	DiscoverMembers bool
 	// DiscoveryChosen is true if the user has set DiscoverMembers, which then holds whatever the credentials are.
 	DiscoveryChosen bool
+	// PeerHosts are the hosts of the other members according to etcd's own settings on this host, in lower case. Only
+	// --local sets them. Where a password has turned DiscoverMembers off, members are still discovered at these hosts.
+	PeerHosts []string
 	// MetricsURLs are the canonical URLs at which members serve their own metrics, if they do not use the
 	// client port. Each URL is matched to its member by the metrics that it returns.
 	MetricsURLs []string
@@ -62,6 +65,9 @@ func (c Cluster) WithAuth(a Auth) Cluster {
 	c.DiscoverMembers = c.DiscoverMembers && (c.DiscoveryChosen || !a.Enabled())
 	return c
 }
+
+// Discovers reports whether members without a configured endpoint are looked for, at least at PeerHosts.
+func (c Cluster) Discovers() bool { return c.DiscoverMembers || len(c.PeerHosts) > 0 }
 
 // SiteOf returns the cluster's Site. If no platform is configured, the platform is inferred from the
 // endpoints, the TLS file names, and any additional paths, URLs or names passed in clues.

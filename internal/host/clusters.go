@@ -211,7 +211,7 @@ func (h *Host) clusterConfig(c config.Cluster) config.Cluster {
 // connection would use them.
 func (m *Member) WithTLS(c config.Cluster) config.Cluster {
 	encrypted := func(endpoint string) bool { u, err := ParseURL(endpoint); return err == nil && u.TLS() }
-	used := (c.DiscoverMembers && !m.Foreign) || slices.ContainsFunc(slices.Concat(c.Endpoints, c.MetricsURLs), encrypted)
+	used := (c.Discovers() && !m.Foreign) || slices.ContainsFunc(slices.Concat(c.Endpoints, c.MetricsURLs), encrypted)
 
 	if to := m.Connection; used && (to.CA != "" || to.Cert != "" || to.ServerName != "") {
 		c.TLS.Enabled, c.TLS.CAFile = true, cmp.Or(c.TLS.CAFile, to.CA)
@@ -261,6 +261,34 @@ func PrintableConfig(c config.Cluster) config.Cluster {
 		}
 	}
 	return c
+}
+
+// WithPeerHosts returns c with the hosts that the members' settings name, unless the user has turned discovery off.
+func (h *Host) WithPeerHosts(c config.Cluster) config.Cluster {
+	if c.DiscoveryChosen && !c.DiscoverMembers {
+		return c
+	}
+
+	for _, m := range lists.Filter(h.Members, (*Member).GetsLogin) {
+		for _, peer := range PeersInSettings(m) {
+			if u, err := ParseURL(peer.Endpoint); err == nil {
+				c.PeerHosts = AppendUnique(c.PeerHosts, strings.ToLower(u.Host))
+			}
+		}
+		c = m.WithTLS(c) // The peers may require TLS although this member does not.
+	}
+	return c
+}
+
+// EndpointsFromSettings returns the endpoints of the peers that only a stopped member's settings name, because it has
+// no data with a member list.
+func (h *Host) EndpointsFromSettings() []string {
+	m := h.Members[0]
+	isRunning := slices.ContainsFunc(h.Members, func(m *Member) bool { return m.Process != nil })
+	if isRunning || len(m.Data.Stored.Or(Stored{}).Members) > 0 {
+		return nil
+	}
+	return m.peerEndpoints()
 }
 
 // peerEndpoints returns the client endpoints of a stopped member's peers, because the advice depends on whether they

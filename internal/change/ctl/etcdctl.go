@@ -85,6 +85,8 @@ func (t *target) runInEtcdctl(ctx context.Context, args []string, stdout, stderr
 	}
 
 	t.hasEtcdctlEndpoints = slices.Contains(flags, "endpoints")
+	t.hasEtcdctlLogin = slices.Contains(flags, "user") || slices.Contains(flags, "auth-jwt-token") ||
+		os.Getenv(variableForFlag("auth-jwt-token")) != ""
 	c, err := t.configuredCluster(ctx)
 	if err != nil {
 		return cli.Fail(stderr, err)

@@ -51,6 +51,7 @@ type target struct {
 	quotaBytes    int64  // --db-quota-bytes; 0 if it was not set
 
 	hasEtcdctlEndpoints bool // whether an etcdctl command was given --endpoints
+	hasEtcdctlLogin     bool // whether an etcdctl command was given a user or a token
 	localHintChecked    bool // whether suggestLocalFlag has already run
 	cannotConnect       bool // set by open if connecting or logging in failed
 
@@ -126,7 +127,9 @@ func (t *target) config(ctx context.Context) (_ *config.File, err error) {
 		return nil, cli.UsageError(errors.New("--local cannot be combined with --endpoints or --discovery-srv"))
 	default:
 		var found string
-		if t.loadedConfig, t.localHosts, found, err = cli.LocalMembers(ctx, t.loadedConfig); err == nil && t.stderr != nil {
+		addsLogin := t.user != "" || t.token != "" || t.hasEtcdctlLogin
+		t.loadedConfig, t.localHosts, found, err = cli.LocalMembers(ctx, t.loadedConfig, addsLogin)
+		if err == nil && t.stderr != nil {
 			fmt.Fprint(t.stderr, shellComment("etcd-monitor: "+found))
 		}
 	}

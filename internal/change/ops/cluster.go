@@ -131,6 +131,7 @@ func (c *Cluster) factsOf(ctx context.Context, v cluster.Verdict) Facts {
 	for _, e := range c.looker.Observer.Members() {
 		f.Endpoints[e.Member] = cmp.Or(f.Endpoints[e.Member], e.URL)
 	}
+	f.Printed = f.Printed.At(c.endpointsWithPeerHosts()...)
 
 	c.mu.Lock()
 	f.Data = c.comparison
@@ -144,6 +145,21 @@ func (c *Cluster) factsOf(ctx context.Context, v cluster.Verdict) Facts {
 	f.Kubernetes, f.KubernetesUnknown = cluster.IsTrue(usedByKubernetes), !usedByKubernetes.OK
 	f.AddedNames = c.addedNames(ctx, &f)
 	return f
+}
+
+// endpointsWithPeerHosts returns the endpoints for a printed command, or nil if the configured ones will do. A printed
+// command has no --local, so with a password it would not discover the members that this one has.
+func (c *Cluster) endpointsWithPeerHosts() []string {
+	var discovered []string
+	for _, e := range c.looker.Observer.Members() {
+		if e.Advertised && !c.opts.Cluster.DiscoverMembers {
+			discovered = append(discovered, e.URL)
+		}
+	}
+	if len(discovered) == 0 {
+		return nil
+	}
+	return append(config.WithoutAliases(c.opts.Cluster, false).Endpoints, discovered...)
 }
 
 // latestFacts returns the facts of the last observation.

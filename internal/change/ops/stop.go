@@ -98,7 +98,7 @@ func (c *Cluster) awaitStopDecision(ctx context.Context, q StopQuestion, waiting
 		}
 
 		// A member may yet be found at another of its URLs.
-		searching := c.opts.Cluster.DiscoverMembers && !allSeen(&l.Verdict) && time.Since(lastHope) < discoveryTimeout
+		searching := c.opts.Cluster.Discovers() && !allSeen(&l.Verdict) && time.Since(lastHope) < discoveryTimeout
 		waitIsOver := d.WaitingCanHelp && q.Wait > 0
 		return waitIsOver || !searching
 	})

@@ -18,7 +18,7 @@ type Address struct {
 	URL string // canonical: scheme, host, port
 	// Advertised: the address comes from a member list, not from the operator. It
 	// is remote input: it must not make us dial addresses that only this host can
-	// reach, and no password is sent there without TLS.
+	// reach. Without TLS, it gets a password only if etcd's settings name its host too.
 	Advertised bool
 	// Loopback allows an advertised address to be on this host.
 	Loopback bool

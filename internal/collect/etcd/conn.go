@@ -3,6 +3,7 @@ package etcd
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -50,10 +51,10 @@ func (d *Dialer) Dial(a Address) (*Conn, error) {
 		KV: pb.NewKVClient(ch), Maintenance: pb.NewMaintenanceClient(ch),
 		Cluster: pb.NewClusterClient(ch), Lease: pb.NewLeaseClient(ch), Auth: pb.NewAuthClient(ch),
 	}
-	// Only endpoints that the operator configured may get a password without TLS.
+	// Only hosts that the operator has named, as endpoints or in etcd's settings, may get a password without TLS.
 	switch {
 	case !d.opts.Cluster.Auth.Enabled():
-	case !a.Advertised || Secure(a.URL):
+	case !a.Advertised, Secure(a.URL), slices.Contains(d.opts.Cluster.PeerHosts, HostOf(a.URL)):
 		c.login = &login{conn: c, others: &d.logins}
 		d.logins.add(c.login)
 	default:

@@ -142,7 +142,32 @@ func (o *Observer) candidateURLs(m cluster.ListedMember, shared map[string]int) 
 			urls = append(urls, o.dialableURLs([]string{strings.Replace(u, "http://", "https://", 1)})...)
 		}
 	}
-	return slices.DeleteFunc(urls, func(u string) bool { return shared[cluster.HostPort(u)] > 0 })
+	urls = slices.DeleteFunc(urls, func(u string) bool { return shared[cluster.HostPort(u)] > 0 })
+	if !o.opts.Cluster.DiscoverMembers {
+		return o.urlsAtPeerHosts(m, urls)
+	}
+	return urls
+}
+
+// urlsAtPeerHosts limits a member's client URLs to the hosts that both the member list and etcd's settings name.
+// Neither is enough for a password: the list is remote input, and a host in the settings may have left long ago.
+func (o *Observer) urlsAtPeerHosts(m cluster.ListedMember, clientURLs []string) []string {
+	isPeerHost := func(u string) bool { return slices.Contains(o.opts.Cluster.PeerHosts, etcd.HostOf(u)) }
+	if urls := lists.Filter(clientURLs, isPeerHost); len(urls) > 0 {
+		return urls
+	}
+
+	// The settings contain peer URLs, which may use another name or network than the client URLs. The client port is
+	// often open there too.
+	var urls []string
+	for _, peerURL := range m.PeerURLs {
+		for _, clientURL := range clientURLs {
+			if u, err := url.Parse(clientURL); err == nil {
+				urls = append(urls, u.Scheme+"://"+net.JoinHostPort(etcd.HostOf(peerURL), u.Port()))
+			}
+		}
+	}
+	return lists.Filter(o.dialableURLs(urls), isPeerHost)
 }
 
 // sharedAddresses returns the host:port pairs that all members advertise. Such an address can lead
@@ -179,7 +204,9 @@ func sharedAddresses(list []cluster.ListedMember) map[string]int {
 // once. If the configured endpoint later turns out to be a load balancer, we need to know whether the member
 // was ever directly reachable.
 func (o *Observer) discover(m cluster.Membership) []*endpoint {
-	if !o.opts.Cluster.DiscoverMembers {
+	// A member without a quorum may still list a host that has been removed.
+	mayAskPeerHosts := len(o.opts.Cluster.PeerHosts) > 0 && m.Confirmed
+	if !o.opts.Cluster.DiscoverMembers && !mayAskPeerHosts {
 		return nil
 	}
 	o.mu.Lock()
