@@ -90,12 +90,15 @@ func TestCtlCommandsOnRealCluster(t *testing.T) {
 		{"", "cas --prev-revision=1 --absent /n 5", 2, "cannot be combined"},
 		{"", "cas --prev-revision=0 /n 5", 2, "--prev-revision must be at least 1; use --absent"},
 		{"", "cas /n", 2, "OLD is missing"},
-		{"put /b 1\nget\nput /b 2\n", "batch", 1, "line 2 failed; 1 command skipped"},
+		{"put /b 1\nget /b --rev=9999\nput /b 2\n", "batch", 1, "line 2 failed; 1 command skipped"},
+		{"del /b\nptu /b 2\n", "batch", 2, `standard input:2: unknown command "ptu"`},
+		{"txn\n\nput /b 2\n\nput /b 3\n", "batch --continue-on-error", 2, "standard input:1: txn reads"},
 		{"", "get /b --print-value-only", 0, "1"},
-		{"put /b 1\nget\nput /b 2\n", "batch --continue-on-error -w json", 1, `{"line":3,"command":["put","/b","2"],"exit_code":0`},
+		{"put /b 1\nget /b --rev=9999\nput /b 2\n", "batch --continue-on-error -w json", 1, `{"line":3,"command":["put","/b","2"],"exit_code":0`},
 		{"-w json batch other.txt\n", "batch", 2, "standard input:1: batches cannot be nested"},
 		{"put /b 'x\n", "batch", 2, "standard input:1: unterminated ' quote"},
-		{"put /b 3 --cluster=west\ndefrag --cluster=west --dry-run\n", "batch --continue-on-error", 1, "put --cluster before batch"},
+		{"put /b 3 --cluster=west\n", "batch", 2, "unknown flag: --cluster"},
+		{"defrag --cluster=west --dry-run\n", "batch", 1, "put --cluster before batch"},
 		{"defrag --dry-run\n", "batch", 0, "less than 1024.0 GiB"},    // as configured
 		{"", "defrag --cluster --dry-run", 0, "less than 1024.0 GiB"}, // as in etcdctl
 		{"", "compaction --physical --dry-run", 0, "Plan for cluster east"},

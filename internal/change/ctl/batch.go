@@ -99,14 +99,14 @@ func (b *batch) run(ctx context.Context, stdout, stderr io.Writer) error {
 	return nil
 }
 
-// maxBatchBytes is the maximum size of a batch, in bytes. The whole batch is held in memory so that a syntax error
+// maxBatchBytes is the maximum size of a batch, in bytes. The whole batch is held in memory so that a mistake
 // in the last command is found before the first command runs.
 const maxBatchBytes = 64 << 20
 
 // largeBatchBytes is the size from which the text of a batch dominates the memory.
 const largeBatchBytes = 8 << 20
 
-// batchFile is a batch without syntax errors. It keeps only the text, which is far smaller than the parsed commands.
+// batchFile is a batch that has been checked. It keeps only the text, which is far smaller than the parsed commands.
 type batchFile struct {
 	text  string
 	count int // of commands
@@ -139,8 +139,8 @@ func (b *batch) read() (*batchFile, error) {
 
 	file := &batchFile{text: text}
 	for l, err := range file.lines {
-		if _, command := splitFlags(l.Command); len(command) > 0 && command[0] == "batch" {
-			err = errors.New("batches cannot be nested")
+		if err == nil {
+			err = checkLine(l.Command)
 		}
 		if err != nil {
 			return nil, cli.UsageError(fmt.Errorf("%s:%d: %w", name, l.Line, err))

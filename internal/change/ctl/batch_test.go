@@ -204,7 +204,7 @@ func TestRandomBatchMatchesOneProcessPerLine(t *testing.T) {
 		"put K V", "put K V", "put K V --prev-kv", "put K --ignore-value", "put -w json K V", "get K", "get K --prefix", "get K --stream --prefix",
 		"get K --from-key --keys-only --limit=2", "get K --print-value-only", "get K --hex", "get K --count-only -w fields", "del K",
 		"del K --prefix --prev-kv", "get K --command-timeout=20s", "put --help", "cas --absent K V", "raw get K",
-		"put K", "txn", "put K V --lease=1", "get K --nonsense", "get K --rev=99999", "get K -w nonsense", "nonsense",
+		"put K V --lease=1", "get K --prefix --from-key", "get K --rev=99999", "get K -w nonsense",
 	}
 	keys := []string{"/a", "/a/b", "/ab", "/c", "'/d e'"}
 	values := []string{"1", "''", `$'\xff\n"'`, "'two words'", `$'\x00'`, strings.Repeat("x", 70_000)}
