@@ -37,6 +37,7 @@ type causeTracker struct {
 
 	lastEvidence cause.Evidence // what last rests on, while a restart can still change it
 	leaders      succession
+	quorumLostAt time.Time // the start of the last round without a quorum
 }
 
 // memberActivity holds one member's recent load and probe results.
@@ -135,6 +136,9 @@ func (c *causeTracker) measure(members map[cluster.ID]string, digests map[cluste
 		}
 		a.measure(end)
 	}
+	for _, a := range c.byMember { // This compares the members, so all of them must have been measured.
+		a.measured.Rolling = c.isRolling(&a.restarts, now)
+	}
 }
 
 // measure computes the member's load and probe latency between a.base and the end snapshot. Probes that
@@ -155,7 +159,7 @@ func (a *memberActivity) measure(end counterSnapshot) {
 
 	a.measured = cause.Member{
 		Restarted:    a.restarts.noticedSince(a.base.at),
-		Restarts:     len(a.restarts.noticed),
+		Restarts:     countWithin(a.restarts.noticed, time.Hour, end.at),
 		Serializable: summarizeProbes(&a.serializable, a.base.at, end.at),
 		Linearizable: summarizeProbes(&a.linearizable, a.base.at, end.at),
 	}

@@ -33,9 +33,17 @@ type restartHistory struct {
 	cutOff bool // there has since been a round in which no member responded
 }
 
-// withLatest appends a time, and keeps as many as it takes to show a crash loop.
+// maxRestartTimes is how many restarts and outages are kept of a member. It is far more than rolling restarts cause.
+const maxRestartTimes = 16
+
+// withLatest appends a time, and drops the oldest if there are too many.
 func withLatest(times []time.Time, at time.Time) []time.Time {
-	return append(times[max(len(times)+1-cause.CrashLoopRestarts, 0):], at)
+	return append(times[max(len(times)+1-maxRestartTimes, 0):], at)
+}
+
+// countWithin counts the times in the period that ends now.
+func countWithin(times []time.Time, period time.Duration, now time.Time) int {
+	return lists.Count(times, func(at time.Time) bool { return now.Sub(at) <= period })
 }
 
 // record reports whether the digest comes from a new process. baseline is an earlier digest, and may be empty.
@@ -59,7 +67,6 @@ func (h *restartHistory) record(baseline, d cluster.Digest) bool {
 	}
 	h.started = started
 
-	h.noticed = slices.DeleteFunc(h.noticed, func(at time.Time) bool { return d.At.Sub(at) > time.Hour })
 	h.readAt, h.cpu = d.At, cpu
 	return restarted
 }
@@ -82,6 +89,9 @@ func (c *causeTracker) recordOutages(v *cluster.Verdict) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
+	if cluster.IsFalse(v.HasQuorum) {
+		c.quorumLostAt = v.Start
+	}
 	for m := range v.EachMember {
 		up, known := m.Up.Get()
 		if !known {
@@ -114,14 +124,54 @@ func (c *causeTracker) restarts(now time.Time) map[cluster.ID]check.Restarts {
 	defer c.mu.Unlock()
 
 	all := map[cluster.ID]check.Restarts{}
-	inLastHour := func(at time.Time) bool { return now.Sub(at) <= time.Hour }
 	for id, a := range c.byMember {
-		r := check.Restarts{InMetrics: lists.Count(a.restarts.noticed, inLastHour), Outages: lists.Count(a.restarts.outages, inLastHour)}
+		r := check.Restarts{
+			InMetrics: countWithin(a.restarts.noticed, time.Hour, now),
+			Outages:   countWithin(a.restarts.outages, time.Hour, now),
+			Rolling:   c.isRolling(&a.restarts, now),
+		}
 		if r != (check.Restarts{}) {
 			all[id] = r
 		}
 	}
 	return all
+}
+
+// isRolling reports whether a member has restarted as often as in a crash loop, but in rolling restarts: all members
+// have taken turns, and the cluster has kept its quorum. Members can also crash in turn, and etcd does not tell a stop
+// from a crash, so this excuses no further restart. The alerts about restarts have the same conditions. The caller
+// must hold mu.
+func (c *causeTracker) isRolling(h *restartHistory, now time.Time) bool {
+	const (
+		minMembers = 3 // With fewer, each restart is an outage.
+		// turnsPeriod is longer than the hour, which may begin in the middle of a rolling restart.
+		turnsPeriod = 2 * time.Hour
+		// minStartSpread is in seconds. Members that started closer together than this did not wait for each other.
+		minStartSpread = 2
+	)
+
+	hasLostQuorum := now.Sub(c.quorumLostAt) <= time.Hour
+	if h.count(time.Hour, now) != cause.CrashLoopRestarts || len(c.byMember) < minMembers || hasLostQuorum {
+		return false
+	}
+
+	var starts []float64
+	for _, other := range c.byMember {
+		if h.count(turnsPeriod, now) > other.restarts.count(turnsPeriod, now)+1 {
+			return false
+		}
+		if start, known := other.restarts.started.Get(); known {
+			starts = append(starts, start)
+		}
+	}
+
+	startedTogether := len(starts) > 1 && slices.Max(starts)-slices.Min(starts) < minStartSpread
+	return !startedTogether
+}
+
+// count returns how often the member has restarted in the period that ends now. Either sign can miss a restart.
+func (h *restartHistory) count(period time.Duration, now time.Time) int {
+	return max(countWithin(h.noticed, period, now), countWithin(h.outages, period, now))
 }
 
 // succession remembers which member was the leader before the last election.
@@ -159,7 +209,8 @@ func (c *causeTracker) reconsiderAfterRestarts(v *cluster.Verdict) {
 
 		m := &c.lastEvidence.Members[i]
 		if m.Restarted || a.restarts.stoppedAfter.Before(c.last.At) {
-			m.Down, m.Restarted, m.Restarts = false, true, len(a.restarts.noticed)
+			m.Down, m.Restarted = false, true
+			m.Restarts, m.Rolling = a.measured.Restarts, a.measured.Rolling
 			c.last = new(cause.Explain(c.lastEvidence, c.last.Symptom, c.last.At))
 		}
 	}

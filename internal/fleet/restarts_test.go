@@ -1,6 +1,8 @@
 package fleet
 
 import (
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -104,6 +106,50 @@ func TestOutagesThatTheTermExplainsAreNoCrashLoop(t *testing.T) {
 
 		if got := tracker.restarts(now)[1].Outages; got != want {
 			t.Errorf("%s: the first member has %d outages, want %d", rounds, got, want)
+		}
+	}
+}
+
+func TestRollingRestartsAreNoCrashLoop(t *testing.T) {
+	// Each word is a step of four minutes, and names the members that restart in it. A ! is a loss of the quorum.
+	for steps, want := range map[string]string{
+		"a b c a b c a b c":                       "",
+		"a b c c b a b a c":                       "",
+		"b c . . . a . a b c . . . . . . . a b c": "", // The hour begins in the middle of the first.
+		"a b c a b c a b c a":                     "a",
+		"a a a":                                   "a",
+		"a b c a a":                               "a",
+		"a b a b a b":                             "ab",
+		"abc abc abc":                             "abc",
+		"a b c a ! b c a b c":                     "abc",
+		"a b c a b c a b c . . . . . . . . . . . . . . . b b b": "b",
+	} {
+		var tracker causeTracker
+		labels, now := map[cluster.ID]string{1: "a", 2: "b", 3: "c"}, time.Now()
+		started, crashing := map[cluster.ID]time.Time{1: now, 2: now, 3: now}, map[string]bool{}
+
+		for step := range strings.FieldsSeq(". " + steps) {
+			now = now.Add(4 * time.Minute)
+			digests := map[cluster.ID]cluster.Digest{}
+			for id, label := range labels {
+				if strings.Contains(step, label) {
+					started[id] = now
+				}
+				start := cluster.DigestValue{Name: cluster.DigestStartTime, Value: float64(started[id].Unix())}
+				digests[id] = cluster.Digest{At: now, Values: []cluster.DigestValue{start}}
+			}
+			tracker.recordOutages(&cluster.Verdict{Start: now, HasQuorum: cluster.Known(step != "!")})
+			tracker.measure(labels, digests, time.Time{}, now)
+
+			for id, r := range tracker.restarts(now) {
+				if r.InMetrics >= cause.CrashLoopRestarts && !r.Rolling {
+					crashing[labels[id]] = true
+				}
+			}
+		}
+
+		if got := strings.Join(slices.Sorted(maps.Keys(crashing)), ""); got != want {
+			t.Errorf("%s: %q seem to be in a crash loop, want %q", steps, got, want)
 		}
 	}
 }

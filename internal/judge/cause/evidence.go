@@ -34,6 +34,7 @@ type Member struct {
 	Unstarted       bool // it has never responded
 	Restarted       bool // it restarted during the period
 	Restarts        int  // the number of its restarts in the last hour
+	Rolling         bool // they were rolling restarts of all members
 	FormerLeader    bool // it was the leader until an election that the period may include
 	// Isolated is true if the member responds but has no leader, although enough members are running to elect one.
 	Isolated bool

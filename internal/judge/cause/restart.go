@@ -6,8 +6,8 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 )
 
-// CrashLoopRestarts is the number of restarts of one member within an hour that no longer looks like routine
-// work. The alert about restarts uses the same number.
+// CrashLoopRestarts is the number of restarts of one member within an hour that is a crash loop, unless
+// they were rolling restarts. The alert about restarts uses the same number.
 const CrashLoopRestarts = 3
 
 // leaderRestart returns a finding if a restart of the leader accounts for an election, or for reads that waited
@@ -37,4 +37,6 @@ func (m Member) mayHaveAwaitedElection() bool {
 	return m.Linearizable.TimedOut > 0 || m.Linearizable.Max >= 1
 }
 
-func (m Member) keepsRestarting() bool { return m.Restarted && m.Restarts >= CrashLoopRestarts }
+func (m Member) keepsRestarting() bool {
+	return m.Restarted && m.Restarts >= CrashLoopRestarts && !m.Rolling
+}

@@ -53,7 +53,7 @@ func TestPlannedWorkSendsNothing(t *testing.T) {
 			variant
 			fires []string
 		}{
-			{fires: []string{"EtcdMemberRestarting", "EtcdServerRestarting", "EtcdLeaderFlapping", "EtcdServerLeaderFlapping"}},
+			{fires: []string{"EtcdLeaderFlapping", "EtcdServerLeaderFlapping"}},
 			{away: 15 * time.Minute, direct: true, vanishing: true, fires: []string{"EtcdNoFaultTolerance"}},
 			{away: 100 * time.Minute, direct: true, fires: []string{"EtcdMemberDown", "EtcdServerMemberDown"}},
 		} {
@@ -62,6 +62,9 @@ func TestPlannedWorkSendsNothing(t *testing.T) {
 				if !slices.Contains(fired, name) {
 					t.Errorf("away for %v: %s has not fired, only %v", c.away, name, fired)
 				}
+			}
+			if slices.Contains(fired, "EtcdMemberRestarting") || slices.Contains(fired, "EtcdServerRestarting") {
+				t.Errorf("away for %v: the rolling restarts count as a crash loop: %v", c.away, fired)
 			}
 			for _, m := range sent {
 				t.Errorf("away for %v: %s gets %s after %v", c.away, m.Receiver, m, m.At.Sub(epoch).Round(time.Second))
