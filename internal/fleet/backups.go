@@ -16,6 +16,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup/objectstore"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
@@ -39,10 +40,26 @@ type Backups struct {
 	List  []store.Backup // newest first
 }
 
+// ConfirmBackup makes the copy with the given time count as a new backup, if there is one. It is for a process that has
+// just started, and has learnt that time from one that saw the cluster idle until then.
+func (v *View) ConfirmBackup(taken, now time.Time) {
+	if v.Backups == nil || !slices.ContainsFunc(v.Backups.NewerCopies, taken.Equal) {
+		return
+	}
+
+	b := *v.Backups // All views share the original.
+	b.Last, b.NewerCopies = taken, lists.Filter(b.NewerCopies, taken.Before)
+	v.Backups = &b
+
+	isAboutAge := func(f check.Finding) bool { return f.ID == check.SnapshotTooOld }
+	v.Health.Findings = slices.DeleteFunc(slices.Clone(v.Health.Findings), isAboutAge)
+	v.Health = v.Health.With(lists.Filter(check.Assess(v.Evidence(now)).Findings, isAboutAge)...)
+}
+
 // monitorBackups periodically checks the configured backups until ctx ends. A check can hang
 // forever on a dead network file system, so it runs in a separate goroutine. A hung check blocks
 // further checks with the same settings, because each would take up a thread, but it does not block shutdown.
-func (m *monitor) monitorBackups(ctx context.Context, wg *sync.WaitGroup, check func(context.Context, config.Backups, backup.Owner) *Backups) {
+func (m *monitor) monitorBackups(ctx context.Context, wg *sync.WaitGroup, scan func(context.Context, config.Backups, backup.Owner) *Backups) {
 	stored := map[string]store.Backup{}
 	owner := backup.Owner{Name: m.name}
 
@@ -54,6 +71,7 @@ func (m *monitor) monitorBackups(ctx context.Context, wg *sync.WaitGroup, check 
 		}
 
 		owner = backupOwner(v, owner)
+		owner.Idle = m.idle.all()
 		if cfg.Backups.Place != "" {
 			owner.Configured = m.clusterNames()
 			owner.Homes = lists.Map(cfg.Endpoints, func(endpoint string) backup.Home { return backup.HomeOf(endpoint, nil) })
@@ -62,7 +80,7 @@ func (m *monitor) monitorBackups(ctx context.Context, wg *sync.WaitGroup, check 
 		checkCtx, cancel := context.WithCancel(ctx)
 		defer cancel()
 		result := make(chan *Backups, 1)
-		go func(owner backup.Owner) { result <- check(checkCtx, cfg.Backups, owner) }(owner)
+		go func(owner backup.Owner) { result <- scan(checkCtx, cfg.Backups, owner) }(owner)
 		b, finished := m.awaitBackups(ctx, cfg.Backups, result)
 		if !finished {
 			return 0

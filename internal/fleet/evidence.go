@@ -79,7 +79,7 @@ func (b *Backups) evidence() cluster.Opt[check.Backups] {
 		return cluster.Opt[check.Backups]{}
 	}
 
-	found := check.Backups{Failure: b.Failure, Denied: b.Denied, Newest: b.Last}
+	found := check.Backups{Failure: b.Failure, Denied: b.Denied, Newest: b.Last, HasNewerCopy: len(b.NewerCopies) > 0}
 	for _, h := range b.Hazards {
 		found.Hazards = append(found.Hazards, check.Hazard{Text: h.Text, Backups: h.Backups})
 	}

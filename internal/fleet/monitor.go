@@ -15,6 +15,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/observe"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/backup"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
@@ -52,6 +53,7 @@ type monitor struct {
 	availability availabilityTracker
 
 	leases leaseTracker
+	idle   idleTracker
 
 	refs sync.WaitGroup // counts the callers and background tasks that are using the monitor
 
@@ -232,6 +234,7 @@ func (m *monitor) record(r observe.Round) {
 	if !t.outOfOrder() {
 		m.lastState = m.lastState.next(v)
 		m.causes.recordOutages(&v)
+		m.idle.record(backupOwner(v, backup.Owner{}))
 	}
 }
 

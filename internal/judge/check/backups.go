@@ -25,6 +25,8 @@ type Backups struct {
 	Denied  bool      // the failure is only that we may not read it
 	Newest  time.Time // when the newest backup was taken, or zero if there is none
 	Hazards []Hazard
+	// HasNewerCopy is true if a file seems newer than Newest, but only repeats the content of an older one.
+	HasNewerCopy bool
 }
 
 // Hazard is a warning that another tool would delete backups because etcd-monitor's metadata files (records)
@@ -66,8 +68,11 @@ func findMissingBackups(s *detectorRun) {
 	case b.Newest.IsZero():
 		s.add(SnapshotNeverTaken, cluster.Warning, "", "No backup was found.")
 	case s.exceeds(age.Seconds(), config.ThresholdSnapshotMaxAge):
-		s.add(SnapshotTooOld, cluster.Warning, "", "The newest backup is %s old, and the limit is %s.",
+		f := s.add(SnapshotTooOld, cluster.Warning, "", "The newest backup is %s old, and the limit is %s.",
 			display.Duration(age), display.Seconds(s.limit(config.ThresholdSnapshotMaxAge)))
+		if b.HasNewerCopy {
+			f.Text += " Newer files only repeat older data, and nothing shows that the cluster was idle until then."
+		}
 	}
 
 	for _, h := range b.Hazards {

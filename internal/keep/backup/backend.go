@@ -33,6 +33,8 @@ type File struct {
 	Name string // relative to the backend, with slashes
 	Size int64  // in bytes
 	Time time.Time
+	// Checksum is an object's ETag in a listing, and otherwise "". Objects with equal content may have different ones.
+	Checksum string
 	// Named is true if the configured path or pattern matches this file itself, and false if the file was
 	// only found inside a matching directory.
 	Named bool

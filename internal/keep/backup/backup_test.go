@@ -44,6 +44,7 @@ func TestScanCountsAndDatesBackups(t *testing.T) {
 	snapshot := database(t, true, "key", "lease")
 	for name, taken := range map[string]time.Time{"etcd-snapshot-node1-1777": day.Add(2 * time.Hour), "east-3.db": day.Add(-time.Hour)} {
 		put(t, at(name), 1, taken)
+		snapshot[len(snapshot)-1]++ // An equal file would be a copy.
 		if err := errors.Join(os.WriteFile(at(name), snapshot, 0o600), os.Chtimes(at(name), taken, taken)); err != nil {
 			t.Fatal(err)
 		}

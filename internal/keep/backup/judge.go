@@ -19,11 +19,8 @@ type verdict struct {
 	exclusionNote Note // why the file does not count as a backup
 	readErrorNote Note // why its content is unknown
 
-	// These can expose a copy of an old backup. In an object store, where each read is billed, they are read only from
-	// a plain snapshot that has no time in its name.
-	revision   int64
-	tail       string // of the snapshot, even if that is packed
-	awaitsPeek bool   // they are unknown because the file is packed; see peekPacked
+	identity
+	canPeek bool // it has no record, and its revision can be read without downloading all of it
 }
 
 func (v verdict) backup() bool { return v.exclusionNote.Reason == "" }
@@ -62,7 +59,11 @@ func classifyContent(ctx context.Context, backend Backend, f File) (verdict, err
 	r := &errorTrackingReader{ReaderAt: c}
 	d, err := FindDatabase(r, f.Size)
 	if err != nil {
-		return classifyWithoutDatabase(f, r, err), r.err
+		v := classifyWithoutDatabase(f, r, err)
+		if v.backup() {
+			v.head, v.headRead = sealedHead(r, f.Size), true
+		}
+		return v, r.err
 	}
 	defer d.Close()
 
@@ -71,11 +72,9 @@ func classifyContent(ctx context.Context, backend Backend, f File) (verdict, err
 		return exclude(f, Incomplete, "it is truncated: either it is still being written or the disk was full"), r.err
 	}
 
-	v := verdict{awaitsPeek: len(d.Packing) > 0}
-	if len(d.Packing) == 0 && f.Size%sectorSize == HashSize && (local || isDatedByFile(f.Name)) {
-		v.revision = peekRevision(r)
-		v.tail, _ = Tail(r, f.Size) // r keeps the error
-	}
+	isPlainSnapshot := len(d.Packing) == 0 && f.Size%sectorSize == HashSize
+	v := verdict{canPeek: isPlainSnapshot || (local && len(d.Packing) > 0)}
+	v.head, v.headRead = hashOf(io.LimitReader(d, firstPagesSize)), true
 	return v, r.err
 }
 

@@ -20,6 +20,8 @@ type Owner struct {
 	// have a higher revision.
 	Revision int64
 	Seen     time.Time
+	// Idle lists the latest periods in which the revision was seen not to change.
+	Idle []IdlePeriod
 	// Configured lists the names of all configured clusters.
 	Configured []string
 	// Homes has the result of [HomeOf] for each configured endpoint.

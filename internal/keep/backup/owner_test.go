@@ -122,6 +122,13 @@ func TestOnlyANewGoodBackupResetsTheAge(t *testing.T) {
 		"rebuilt, and now down":         {files: []placed{{"a", 1, 30, nil}, {"b", 9, 12, nil}}, newest: 9},
 		"copy of the newest":            {revision: 40, files: []placed{{"a", 1, 20, saved}, {"b", 8, 20, nil}, {"c", 9, 20, checked}}, newest: 1},
 		"idle cluster":                  {revision: 20, files: []placed{{"a", 1, 20, saved}, {"b", 9, 20, nil}}, newest: 9},
+		"copies of another tool's":      {revision: 40, files: []placed{{"a", 1, 20, nil}, {"b", 8, 20, nil}, {"c", 9, 20, nil}}, newest: 1},
+		"copy of a checked one":         {revision: 40, files: []placed{{"a", 1, 20, checked}, {"b", 9, 20, nil}}, newest: 1},
+		"copies by day":                 {revision: 40, files: []placed{{"01/a", 1, 20, nil}, {"09/a", 9, 20, checked}}, newest: 1},
+		"copy with a time in its name":  {revision: 40, files: []placed{{"20260501T030000Z", 1, 20, saved}, {"20260502T030000Z", 2, 30, nil}, {"20260509T030000Z", 9, 20, nil}}, newest: 2},
+		"copies, and now down":          {files: []placed{{"a", 1, 20, nil}, {"b", 9, 20, nil}}, newest: 1},
+		"idle, with another tool":       {revision: 20, files: []placed{{"a", 1, 20, nil}, {"b", 9, 20, nil}}, newest: 9},
+		"idle until we saved again":     {revision: 40, files: []placed{{"a", 1, 20, nil}, {"b", 3, 20, saved}, {"c", 9, 20, nil}}, newest: 3},
 		"all members at once":           {revision: 40, files: []placed{{"a", 1, 21, nil}, {"b", 1, 20, nil}}, newest: 1},
 
 		"restored":                    {revision: 15, files: []placed{{"a", 1, 10, saved}, {"b", 2, 30, saved}, {"c", 3, 12, checked}, {"d", 4, 14, nil}}, newest: 4, leftOut: "b:other_history"},

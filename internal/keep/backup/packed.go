@@ -4,13 +4,13 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
+	"errors"
 	"io"
-	"os"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 const (
@@ -21,6 +21,8 @@ const (
 	// takes longer counts as untested.
 	unpackingTimeout = 3 * time.Minute
 )
+
+var errTooSlow = errors.New("unpacking the file takes too long")
 
 // Stem returns the name of a backup without compression and archive extensions.
 func Stem(name string) string {
@@ -38,14 +40,14 @@ func originalNames(name string) []string {
 	return []string{Stem(name), Stem(name) + ".db"}
 }
 
-// notSavedByUs returns the intact backups that have no record of ours, newest first.
-func notSavedByUs(findings []scanResult) (backups []*scanResult) {
+// intactBackups returns the backups that no test has found damaged, newest first.
+func intactBackups(findings []scanResult) (backups []*scanResult) {
 	for i := range findings {
-		if f := &findings[i]; !f.isUnexamined() && f.backup() && f.record.Damage == "" && !f.record.SavedByUs() {
+		if f := &findings[i]; !f.isUnexamined() && f.backup() && f.record.Damage == "" {
 			backups = append(backups, f)
 		}
 	}
-	slices.SortFunc(backups, func(a, b *scanResult) int { return Compare(b.record, a.record) })
+	slices.SortStableFunc(backups, func(a, b *scanResult) int { return Compare(b.record, a.record) })
 	return backups
 }
 
@@ -53,7 +55,7 @@ func notSavedByUs(findings []scanResult) (backups []*scanResult) {
 // the record of its original file. A matching name is not enough: the unpacked content
 // must have the SHA-256 given in the record. Only a doubt passes by name, for as long as the content is unknown.
 func (d Directory) inheritRecords(ctx context.Context, backups []*scanResult, deadline time.Time) {
-	for _, f := range backups {
+	for _, f := range lists.Filter(backups, func(f *scanResult) bool { return !f.record.SavedByUs() }) {
 		for _, original := range originalNames(f.file.Name) {
 			r, _, err := readFirst(ctx, locations(d, original))
 			hasOwnRecord := f.record.SHA256 != "" // A test of the packed file knew nothing of the original.
@@ -68,6 +70,7 @@ func (d Directory) inheritRecords(ctx context.Context, backups []*scanResult, de
 				f.record.Doubt = cmp.Or(f.record.Doubt, r.Doubt)
 			}
 			if f.contentSHA256 == r.SHA256 {
+				f.sum = cmp.Or(f.sum, r.snapshotHash())
 				r.Size, r.SHA256, r.Tail, r.Head, r.Replaces = f.file.Size, f.record.SHA256, "", "", nil // these fields describe the original file
 				if hasOwnRecord {
 					ClearDamage(&r)
@@ -83,56 +86,36 @@ func (d Directory) inheritRecords(ctx context.Context, backups []*scanResult, de
 // contentHash returns the SHA-256 of the database in a packed file, or "" if it is damaged or
 // takes too long. final is false if the file could not be read this time.
 func (d Directory) contentHash(ctx context.Context, file File) (sum string, final bool) {
-	final = d.unpack(ctx, file, func(u *unpackedFile) {
-		h := sha256.New()
-		if _, err := io.Copy(h, u.database); err == nil {
-			sum = hex.EncodeToString(h.Sum(nil))
-		}
-	})
-	return sum, final
+	err := readContent(ctx, d, file, func(c io.ReaderAt) { sum = databaseHash(c, file.Size) })
+	return sum, err == nil || errors.Is(err, errTooSlow)
 }
 
-// peekPacked reads the revisions and tails of packed snapshots without a record. That is slow, and
-// needless unless some file could be a copy that looks new.
-func (d Directory) peekPacked(ctx context.Context, backups []*scanResult, deadline time.Time) {
-	if !slices.ContainsFunc(backups, func(f *scanResult) bool { return isDatedByFile(f.file.Name) }) {
-		return
-	}
-
-	for _, f := range backups {
-		if !f.awaitsPeek || time.Now().After(deadline) {
-			continue
-		}
-		f.awaitsPeek = !d.unpack(ctx, f.file, func(u *unpackedFile) {
-			revision, end := peekRevision(u), make([]byte, HashSize+1)
-			if n, _ := u.ReadAt(end, u.database.Size); n == HashSize { // A copied database has no hash.
-				f.revision, f.tail = revision, hex.EncodeToString(end[:n])
-			}
-		})
-	}
-}
-
-// unpack calls read with the database in a packed file, if it has one. It reports whether the outcome is final, which
-// it is not if the file could not be read this time.
-func (d Directory) unpack(ctx context.Context, file File, read func(*unpackedFile)) (final bool) {
-	f, err := os.Open(d.Path(file.Name))
+// readContent passes a file's content to use, and returns the first error in reading it.
+func readContent(ctx context.Context, backend Backend, file File, use func(io.ReaderAt)) error {
+	c, err := backend.Open(ctx, file.Name)
 	if err != nil {
-		return false
+		return err
 	}
+	defer func() { _ = c.Close() }()
 
-	limit, cancel := context.WithTimeout(ctx, unpackingTimeout)
+	limit, cancel := context.WithTimeoutCause(ctx, unpackingTimeout, errTooSlow)
 	defer cancel()
-	context.AfterFunc(limit, func() { _ = f.Close() }) // closing the file also aborts the read
+	r := &errorTrackingReader{ReaderAt: cancellableReader{limit, c}}
+	use(r)
+	return r.err
+}
 
-	r := &errorTrackingReader{ReaderAt: f}
-	if database, err := FindDatabase(r, file.Size); err == nil {
-		u := &unpackedFile{packed: r, packedSize: file.Size, database: database}
-		read(u)
-		u.database.Close()
+// cancellableReader fails once its context has ended.
+type cancellableReader struct {
+	ctx  context.Context
+	from io.ReaderAt
+}
+
+func (r cancellableReader) ReadAt(p []byte, at int64) (int, error) {
+	if r.ctx.Err() != nil {
+		return 0, context.Cause(r.ctx)
 	}
-
-	slow := limit.Err() != nil && ctx.Err() == nil
-	return slow || r.err == nil
+	return r.from.ReadAt(p, at)
 }
 
 // unpackedFile gives random access to a few pages of a packed database, without using the disk. To go back, it

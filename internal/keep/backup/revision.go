@@ -7,7 +7,7 @@ import (
 	"math"
 )
 
-// peekRevision returns the revision of a snapshot from a few of its pages, or 0 if they make no sense. It
+// peekRevision returns the revision of a database from a few of its pages, or 0 if they make no sense. It
 // tests nothing.
 func peekRevision(snapshot io.ReaderAt) int64 {
 	t := boltTree{file: snapshot}
@@ -16,6 +16,13 @@ func peekRevision(snapshot io.ReaderAt) int64 {
 		return 0
 	}
 	t.pageSize = int64(binary.NativeEndian.Uint32(head[24:]))
+
+	// Commits alternate between the two meta pages, so in a copied database the second may be the newer one.
+	const transactionAt = 64
+	first, second := t.read(transactionAt, 8), t.read(t.pageSize, transactionAt+8)
+	if binary.NativeEndian.Uint64(second[transactionAt:]) > binary.NativeEndian.Uint64(first) {
+		head = second
+	}
 	root := int64(binary.NativeEndian.Uint64(head[32:])) * t.pageSize
 
 	keys, meta := t.bucket(root, "key"), t.bucket(root, "meta")

@@ -22,6 +22,8 @@ type State struct {
 	CountProven int       // backups whose test restore is known to have succeeded
 	Proven      time.Time // when the newest tested backup was taken; zero if there is none
 	All         []Found   // sorted by name
+	// NewerCopies has the times of the files that seem newer than Last, but only repeat the content of an older one.
+	NewerCopies []time.Time
 
 	LeftOut []Note // files that do not count as backups, sorted by name
 	Unread  []Note // files whose content or record is unknown, even if they count as backups
@@ -41,7 +43,7 @@ type Found struct {
 	Name   string // file name
 	Record Record // only TakenAt and Size are set if there is no record file
 
-	peeked int64 // the revision of a file without a record, or 0
+	peeked int64 // the revision that was read from the file, or 0
 }
 
 // revision returns the last revision in the backup, or 0 if it is unknown.
@@ -51,7 +53,8 @@ func (f Found) revision() int64 { return cmp.Or(f.Record.Revision, f.peeked) }
 // value is ready to use. A Finder is not safe for concurrent use.
 type Finder struct {
 	cache    map[string]cacheEntry
-	unpackMu sync.Mutex // held while a file's content is examined
+	origins  map[string]*origin // by each of the content keys of their files
+	unpackMu sync.Mutex         // held while a file's content is examined
 }
 
 // maxConcurrentReads is how many records are read in parallel, because each request to an object store is slow.
@@ -79,8 +82,9 @@ type cacheEntry struct {
 type scanResult struct {
 	cacheEntry
 
-	record    Record
-	recordErr error // why its record could not be read
+	record      Record
+	recordErr   error // why its record could not be read
+	identityErr error // why it could not be compared with the other files
 }
 
 // isUnexamined reports whether the scan failed before it reached the file, or the file is gone.
@@ -105,17 +109,25 @@ func (f *Finder) Scan(ctx context.Context, backend Backend, of Owner) (State, er
 	}
 
 	findings, err := f.examineAll(ctx, backend, files)
-	if d, local := backend.(Directory); local && err == nil { // an object store charges for each download
+	if err == nil {
 		deadline := time.Now().Add(unpackingBudget)
-		d.inheritRecords(ctx, notSavedByUs(findings), deadline)
-		d.peekPacked(ctx, notSavedByUs(findings), deadline)
+		if d, local := backend.(Directory); local { // an object store charges for each download
+			d.inheritRecords(ctx, intactBackups(findings), deadline)
+		}
+		err = f.identify(ctx, backend, intactBackups(findings), deadline)
 	}
 	f.updateCache(findings)
 	if err != nil {
 		return State{}, err
 	}
 
+	copies := f.dateCopies(intactBackups(findings), of)
 	s := summarize(findings, skipped, of)
+	for _, found := range s.All {
+		if written := copies[found.Name]; written.After(s.Last) {
+			s.NewerCopies = append(s.NewerCopies, written)
+		}
+	}
 	s.Hazards = Hazards(ctx, backend, files)
 	if d, local := backend.(Directory); local {
 		s.MountErr = CheckMounted(d.root)
@@ -299,30 +311,6 @@ func (f *Finder) updateCache(findings []scanResult) {
 	f.cache = cache
 }
 
-// recogniseDuplicates gives each copy of a backup that we saved the doubt and the time of the original. A new
-// backup of an idle cluster has the same content too, so the time only changes if the cluster has moved on.
-func recogniseDuplicates(findings []scanResult, of Owner) {
-	originals := map[string]Record{} // by the hash at their end
-	for _, f := range findings {
-		if r := f.record; r.SavedByUs() && r.Tail != "" && r.TakenAt.After(originals[r.Tail].TakenAt) {
-			originals[r.Tail] = r
-		}
-	}
-
-	for i := range findings {
-		r := &findings[i].record
-		original, isDuplicate := originals[cmp.Or(r.Tail, findings[i].tail)]
-		if !isDuplicate || r.SavedByUs() {
-			continue
-		}
-
-		r.Doubt = original.Doubt
-		if original.Revision < of.Revision {
-			r.TakenAt = earlier(r.TakenAt, original.TakenAt)
-		}
-	}
-}
-
 // summarize builds the State of a cluster's backups from the findings of a scan.
 func summarize(findings []scanResult, skipped []Note, of Owner) State {
 	s := State{LeftOut: skipped}
@@ -331,8 +319,6 @@ func summarize(findings []scanResult, skipped []Note, of Owner) State {
 			s.Unread = append(s.Unread, Note{File: n.File, Reason: n.cause, Text: n.Text})
 		}
 	}
-
-	recogniseDuplicates(findings, of)
 
 	var all []Found
 	for _, found := range findings {
@@ -348,6 +334,9 @@ func summarize(findings []scanResult, skipped []Note, of Owner) State {
 		}
 		if found.readErrorNote.Reason != "" {
 			s.Unread = append(s.Unread, found.readErrorNote)
+		}
+		if found.identityErr != nil {
+			s.Unread = append(s.Unread, unreadNote(found.file.Name, found.identityErr))
 		}
 		if found.recordErr != nil {
 			s.Unread = append(s.Unread, Note{File: found.file.Name, Reason: NoRecord, Text: found.recordErr.Error()})

@@ -153,10 +153,10 @@ func TestScanFailsThenResumesAfterBackendOutage(t *testing.T) {
 	}
 	place := unreliable{At(dir), &atomic.Int64{}, &atomic.Bool{}}
 	var f Finder
-	for i := range 3 {
+	for i := range 5 { // Each file is opened twice: to recognise it, and to compare it.
 		place.left.Store(5)
 		place.read.Store(i > 0)
-		if s, err := f.Scan(t.Context(), place, Owner{}); (err == nil) != (i == 2) || err == nil && s.Count != 10 {
+		if s, err := f.Scan(t.Context(), place, Owner{}); (err == nil) != (i == 4) || err == nil && s.Count != 10 {
 			t.Errorf("look %d: %+v, %v", i+1, s, err)
 		}
 	}

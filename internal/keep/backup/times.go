@@ -70,6 +70,13 @@ func earlier(a, b time.Time) time.Time {
 	return a
 }
 
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}
+
 // lastTimeInName returns the last timestamp in a name. Tools append the backup time to the node or cluster name,
 // which may contain a timestamp too. exact is true if the time zone is known. The result is zero if the name
 // contains no timestamp, or only a date, which is too coarse to replace the modification time.

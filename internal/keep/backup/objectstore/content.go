@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	firstBlockSize = 64 << 10 // bytes; enough to read a record or identify a file
-	nextBlockSize  = 8 << 20  // bytes; large, so that a database needs few requests
+	firstBlockSize = backup.FirstReadSize // bytes; enough to read a record or identify a file
+	nextBlockSize  = 8 << 20              // bytes; large, so that a database needs few requests
 
 	// maxStalls is the number of stalls after which reading a block fails, even if data arrives between them.
 	maxStalls = 2
@@ -29,6 +29,7 @@ type content struct {
 
 	block       []byte // the most recently read block
 	blockOffset int64  // offset of block, in bytes
+	readEnd     int64  // offset after the last byte that a caller has read
 }
 
 // Open implements [backup.Backend].
@@ -138,7 +139,7 @@ func (c *content) ReadAt(p []byte, at int64) (int, error) {
 
 		if end := c.blockOffset + int64(len(c.block)); position < c.blockOffset || position >= end {
 			size := firstBlockSize
-			if position == end { // sequential read, so use a large block
+			if position == end && position == c.readEnd { // sequential read, so use a large block
 				size = nextBlockSize
 			}
 			if err := c.load(position, size); err != nil {
@@ -149,6 +150,7 @@ func (c *content) ReadAt(p []byte, at int64) (int, error) {
 			}
 		}
 		n += copy(p[n:], c.block[position-c.blockOffset:])
+		c.readEnd = at + int64(n)
 	}
 	return n, nil
 }

@@ -111,7 +111,9 @@ func (b *Backend) list(ctx context.Context, literal string, tags map[string]stri
 			return nil, fmt.Errorf("%s: %w", b.Path(b.pattern), err)
 		case included:
 			tags[name] = o.ETag
-			files = append(files, backup.File{Name: name, Size: o.Size, Time: o.LastModified.UTC(), Named: named})
+			files = append(files, backup.File{
+				Name: name, Size: o.Size, Time: o.LastModified.UTC(), Checksum: o.ETag, Named: named,
+			})
 		}
 		if len(files) > maxObjects {
 			return nil, fmt.Errorf("%s has more than %d objects: specify the backup directory itself, or a file name pattern", b.Path(""), maxObjects)
