@@ -296,6 +296,7 @@ func (r reporter) reports(ctx context.Context, views []fleet.View) []diagnose.Re
 
 		if r.awaitExporter != nil {
 			in.FromExporter = r.awaitExporter()[name].Findings
+			in.View.ConfirmBackup(r.awaitExporter()[name].NewestBackup, time.Now())
 		}
 
 		if h := r.hosts[name]; h != nil {

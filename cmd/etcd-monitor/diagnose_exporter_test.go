@@ -22,10 +22,11 @@ import (
 )
 
 // exportOnSimulatedNetwork starts an exporter without probes on port 9379, and returns the flag for its configuration.
-func exportOnSimulatedNetwork(t *testing.T, members *fake.Cluster, prefix string) string {
+// keys are further keys of the section etcd.
+func exportOnSimulatedNetwork(t *testing.T, members *fake.Cluster, prefix string, keys ...string) string {
 	path := filepath.Join(t.TempDir(), "monitor.yml")
-	text := fmt.Sprintf("etcd: {name: team/main, endpoints: [%s]}\napi: {port: 9379, external_url: 'http://localhost%s'}",
-		strings.Join(members.Endpoints(), ", "), prefix)
+	text := fmt.Sprintf("etcd: {name: team/main, endpoints: [%s], %s}\napi: {port: 9379, external_url: 'http://localhost%s'}",
+		strings.Join(members.Endpoints(), ", "), strings.Join(keys, ", "), prefix)
 	etcdtest.OK(t, os.WriteFile(path, []byte(text), 0o600))
 	file, _, err := config.Load(path, config.Overrides{LookupEnv: func(string) (string, bool) { return "", false }})
 	etcdtest.OK(t, err)

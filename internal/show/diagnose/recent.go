@@ -32,6 +32,8 @@ type Exporter struct {
 	Failure    string            `json:"failure,omitempty"` // why the lists are empty or incomplete
 	Findings   []ExporterFinding `json:"findings"`
 	Events     []ExporterEvent   `json:"events"` // events of the last hour, newest first
+	// NewestBackup is zero if the exporter has found no backup, or has not said.
+	NewestBackup time.Time `json:"-"`
 }
 
 // ExporterFinding is a finding of the exporter, without its steps.

@@ -83,7 +83,8 @@ func Ask(ctx context.Context, o Options) map[string]*diagnose.Exporter {
 			defer func() { <-slots }()
 			err := listErr
 			if err == nil {
-				err = c.fetchFindingsAndEvents(ctx, matchCluster(listed, own, func() cluster.ID { return o.ClusterID(ctx, own.Name) }), seen)
+				name := matchCluster(listed, own, func() cluster.ID { return o.ClusterID(ctx, own.Name) })
+				err = c.fetch(ctx, name, own.Backups.Place != "", seen)
 			}
 			if err != nil {
 				seen.Failure = fmt.Sprintf("Could not ask %s: %v.", root.Host, err)
@@ -134,9 +135,9 @@ func matchCluster(listed []listedCluster, own config.Cluster, ownID func() clust
 	return ""
 }
 
-// fetchFindingsAndEvents fetches the findings and events of a cluster into seen. The two requests run concurrently because
-// either can be slow: the findings depend on etcd, and the events on the history database.
-func (c client) fetchFindingsAndEvents(ctx context.Context, name string, seen *diagnose.Exporter) error {
+// fetch fetches what the exporter knows of a cluster into seen. The requests run concurrently because each can be slow:
+// the findings depend on etcd, and the rest on the history database.
+func (c client) fetch(ctx context.Context, name string, hasBackups bool, seen *diagnose.Exporter) error {
 	if name == "" {
 		return errNotMonitored
 	}
@@ -145,8 +146,24 @@ func (c client) fetchFindingsAndEvents(ctx context.Context, name string, seen *d
 	var wg sync.WaitGroup
 	wg.Go(func() { seen.Findings, findingsErr = c.findings(ctx, name) })
 	wg.Go(func() { seen.Events, eventsErr = c.events(ctx, name) })
+	if hasBackups {
+		wg.Go(func() { seen.NewestBackup = c.newestBackup(ctx, name) })
+	}
 	wg.Wait()
 	return cmp.Or(findingsErr, eventsErr)
+}
+
+// newestBackup returns zero if the exporter does not say. That is no failure: it may not have read the location yet,
+// and its findings tell if it cannot. diagnose then keeps its own result, which says what evidence is missing.
+func (c client) newestBackup(ctx context.Context, name string) time.Time {
+	var backups struct {
+		Location diagnose.BackupLocation `json:"location"`
+	}
+	err := c.get(ctx, "/clusters/"+url.PathEscape(name)+"/backups?limit=1", &backups)
+	if err != nil || backups.Location.Newest == nil {
+		return time.Time{}
+	}
+	return *backups.Location.Newest
 }
 
 func (c client) findings(ctx context.Context, name string) ([]diagnose.ExporterFinding, error) {

@@ -83,6 +83,9 @@ func (c *Cluster) Heal() {
 // SetNoSpace raises or disarms the NOSPACE alarm on all members. While the alarm is active, Put is rejected.
 func (c *Cluster) SetNoSpace(raised bool) { c.change(func() { c.noSpace = raised }) }
 
+// Write raises the revision, as a client's write does.
+func (c *Cluster) Write() { c.change(func() { c.revision++ }) }
+
 // Restore takes the cluster back to its first revision, and gives it that ID.
 func (c *Cluster) Restore(id uint64) { c.change(func() { c.id, c.revision = id, 1 }) }
 
