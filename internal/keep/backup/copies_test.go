@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -61,7 +62,7 @@ var forms = map[string]func(day int, snapshot []byte) []byte{
 var movedOn = Owner{Revision: 9000, Seen: mayDay(20)}
 
 func TestCopyIsRecognisedInAnyOtherForm(t *testing.T) {
-	snapshot := snapshotAt(t, 2000, 0)
+	snapshot := snapshotAt(t, 500, 0)
 	for kind, content := range map[string][]byte{"snapshot": snapshot, "database": snapshot[:len(snapshot)-HashSize]} {
 		for original, first := range forms {
 			for form, second := range forms {
@@ -73,7 +74,7 @@ func TestCopyIsRecognisedInAnyOtherForm(t *testing.T) {
 					if s := n.wantNewest(1, movedOn); s.Count != 2 || !slices.Equal(s.NewerCopies, []time.Time{mayDay(4)}) {
 						t.Errorf("%+v", s)
 					}
-					n.wantNewest(4, Owner{Revision: 2000, Seen: mayDay(20)})
+					n.wantNewest(4, Owner{Revision: 500, Seen: mayDay(20)})
 				})
 			}
 		}
@@ -82,8 +83,8 @@ func TestCopyIsRecognisedInAnyOtherForm(t *testing.T) {
 
 // After a defragmentation, the first pages of two databases can be equal although their data differs.
 func TestEqualFirstPagesMakeNoCopy(t *testing.T) {
-	first := snapshotAt(t, 2000, 0)
-	second := slices.Concat(first[:firstPagesSize], snapshotAt(t, 2001, 0)[firstPagesSize:])
+	first := snapshotAt(t, 500, 0)
+	second := slices.Concat(first[:firstPagesSize], snapshotAt(t, 501, 0)[firstPagesSize:])
 	for _, pack := range forms {
 		n := newNightly(t)
 		n.write(timedName(1), 1, pack(1, first))
@@ -140,7 +141,7 @@ type countedOpens struct {
 
 func (c countedOpens) Open(ctx context.Context, name string) (Content, error) {
 	f, err := c.Directory.Open(ctx, name)
-	if err == nil {
+	if !strings.HasSuffix(name, RecordSuffix) {
 		c.count.Add(1)
 	}
 	return f, err
@@ -151,6 +152,9 @@ func TestCopiesAreComparedOnlyOnce(t *testing.T) {
 	for day := 1; day <= 3; day++ {
 		n.write(timedName(day), day, gzipNamed(day, snapshot))
 	}
+
+	size := int64(len(gzipNamed(3, snapshot)))
+	record(t, n.dir.Path(timedName(3)), Record{TakenAt: mayDay(3), Size: size}) // Old records have no tail.
 
 	opens := countedOpens{n.dir, new(atomic.Int64)}
 	for _, want := range []int64{6, 0} {

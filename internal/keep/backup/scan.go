@@ -260,7 +260,7 @@ func (f *Finder) entryWithTail(ctx context.Context, backend Backend, file File, 
 		defer f.unpackMu.Unlock()
 	}
 
-	j.verdict = verdict{}
+	j.verdict = verdict{identity: j.identity}
 	var err error
 	j.ends, err = r.readEnds(ctx, backend, file)
 	if IsUnreachable(ctx, err) {
