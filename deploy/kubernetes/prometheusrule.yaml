@@ -728,10 +728,24 @@ spec:
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-        # A member that keeps restarting is up again before EtcdMemberDown fires. A rolling
-        # restart restarts each member once. Only a restart resets a process's CPU time.
+        # A member that keeps restarting is up again before EtcdMemberDown fires. Only a restart resets
+        # a process's CPU time. Three rolling restarts, as for a new CA, are no crash loop. Members can
+        # also crash in turn, and etcd does not tell a stop from a crash, so a fourth restart counts.
         - alert: EtcdMemberRestarting
-          expr: max by (cluster, member) (resets(etcd_monitor_member_cpu_seconds_total[1h])) >= 3
+          expr: |-
+            max by (cluster, member) (resets(etcd_monitor_member_cpu_seconds_total[1h])) >= 3
+            unless (
+              max by (cluster, member) (resets(etcd_monitor_member_cpu_seconds_total[1h])) == 3
+              # No member is more than one turn behind. The hour may begin in the middle of a rolling restart.
+              and max by (cluster, member) (resets(etcd_monitor_member_cpu_seconds_total[2h])) <= on (cluster) group_left ()
+                1 + min by (cluster) (max by (cluster, member) (resets(etcd_monitor_member_cpu_seconds_total[2h])))
+              # With fewer members, each restart is an outage.
+              and on (cluster) count by (cluster) (group by (cluster, member) (resets(etcd_monitor_member_cpu_seconds_total[1h]))) >= 3
+              # The members did not wait for each other.
+              unless on (cluster) max by (cluster) (min_over_time(etcd_monitor_cluster_has_quorum[1h])) == 0
+              unless on (cluster) max by (cluster) (last_over_time(etcd_monitor_member_start_time_seconds[15m]))
+                - min by (cluster) (max by (cluster, member) (last_over_time(etcd_monitor_member_start_time_seconds[15m]))) < 2
+            )
           labels: {severity: warning, origin: exporter, kind: member_restarting, type: cluster_health}
           annotations:
             summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} keeps restarting.'

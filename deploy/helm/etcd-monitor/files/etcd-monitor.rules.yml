@@ -587,6 +587,18 @@ groups:
       - alert: EtcdMemberRestarting
         expr: |-
           max by («cluster:», member«keep:, LABEL») (resets(etcd_monitor_member_cpu_seconds_total[1h])) >= 3
+          unless (
+            max by («cluster:», member«keep:, LABEL») (resets(etcd_monitor_member_cpu_seconds_total[1h])) == 3
+            # No member is more than one turn behind. The hour may begin in the middle of a rolling restart.
+            and max by («cluster:», member«keep:, LABEL») (resets(etcd_monitor_member_cpu_seconds_total[2h])) <= on («cluster:»«keep:, LABEL») group_left ()
+              1 + min by («cluster:»«keep:, LABEL») (max by («cluster:», member«keep:, LABEL») (resets(etcd_monitor_member_cpu_seconds_total[2h])))
+            # With fewer members, each restart is an outage.
+            and on («cluster:»«keep:, LABEL») count by («cluster:»«keep:, LABEL») (group by («cluster:», member«keep:, LABEL») (resets(etcd_monitor_member_cpu_seconds_total[1h]))) >= 3
+            # The members did not wait for each other.
+            unless on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (min_over_time(etcd_monitor_cluster_has_quorum[1h])) == 0
+            unless on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_member_start_time_seconds[15m]))
+              - min by («cluster:»«keep:, LABEL») (max by («cluster:», member«keep:, LABEL») (last_over_time(etcd_monitor_member_start_time_seconds[15m]))) < 2
+          )
         labels: {severity: warning, origin: exporter, kind: member_restarting, type: cluster_health}
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.«cluster:» }} keeps restarting.'
