@@ -39,7 +39,8 @@ func makeLeader(t *testing.T, c *etcdtest.Cluster, member int) {
 			return true
 		}
 
-		if _, err := c.Client(t, c.Member(leader).Endpoint()).MoveLeader(t.Context(), c.Member(member).ID()); err != nil {
+		client := c.Client(t, c.Member(leader).Endpoint())
+		if _, err := client.MoveLeader(t.Context(), c.Member(member).ID()); err != nil {
 			t.Log(err)
 		}
 		return false

@@ -37,11 +37,11 @@ func (c *Cluster) handOverAndAskAgain(ctx context.Context, q StopQuestion, befor
 	// A transfer that has failed for us may still have taken place.
 	q.Wait = recheckTimeout
 	after, err := c.awaitStopDecision(ctx, q, func(string) {})
-	a := after.StopAnswer
+	a, transfer := after.StopAnswer, "the transfer to "+before.transferee.Label
 	if transferErr != nil {
-		a.Reason = fmt.Sprintf("the transfer to %s failed (%v), and now %s", before.transferee.Label, transferErr, a.Reason)
+		a.Reason = fmt.Sprintf("%s failed (%v), and now %s", transfer, transferErr, a.Reason)
 	} else if !a.OK {
-		a.Reason = "after the transfer to " + before.transferee.Label + ", " + a.Reason
+		a.Reason = "after " + transfer + ", " + a.Reason
 	}
 	if a.OK {
 		return a, nil

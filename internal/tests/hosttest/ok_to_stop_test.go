@@ -26,7 +26,7 @@ func TestOKToStopFindsThisHostsMember(t *testing.T) {
 
 	m.stop()
 	m.expect("etcd-monitor ctl ok-to-stop --local --wait=1m", 0, "Yes, node-a may be stopped")
-	m.expect("etcd-monitor ctl ok-to-stop --local b", 3, "node-a: it is not responding")
+	m.expect("etcd-monitor ctl ok-to-stop --local --hand-over b", 3, "node-a: it is not responding")
 }
 
 // takeLeadership makes the member of this host the leader of its remote peers.
