@@ -83,7 +83,7 @@ func TestPlanListsStepsOnceAndInOrder(t *testing.T) {
 		"the same with an alarm": {Of(WithAlarms(full), WithVersion("3.5.5")), []string{"m2 runs etcd 3.5.5", "ctl repair nospace"}, ""},
 
 		"the only member is full": {Of(WithAlarms(full)), []string{"have to wait", "repair nospace --allow-outage"}, ""},
-		"one of three is full":    {Of(WithAlarms(full), Healthy, Healthy), []string{"repair nospace"}, "--allow-outage"},
+		"three members":           {Of(WithAlarms(full), Healthy, Healthy), []string{"repair nospace"}, "--allow-outage"},
 
 		// Our own setting comes before a change to etcd.
 		"a certificate for another name": {

@@ -75,7 +75,10 @@ var Examples = []Example{
 	{check.StatusDenied, Of(FailsWith(cluster.ReasonDenied)), "not permitted to read the status"},
 	{check.HashDenied, ThreeHealthy().With(hashDenied), "not permitted to read the hashes"},
 
-	{check.AlarmActive, Of(WithAlarms(cluster.Alarm{Member: 1, Type: cluster.NoSpace})), "Member m1 reached its space quota (NOSPACE alarm)"},
+	{
+		check.AlarmActive, Of(WithAlarms(cluster.Alarm{Member: 1, Type: cluster.NoSpace}), Healthy, Healthy),
+		"Member m1 reached its space quota (NOSPACE alarm)",
+	},
 	{check.AlarmActive, Of(WithAlarms(cluster.Alarm{Member: 1, Type: cluster.Corrupt})), "the data of member m1 as corrupt (CORRUPT alarm)"},
 	{check.AlarmActive, Of(WithAlarms(cluster.Alarm{Member: 1, Type: "MELTING"})), "The MELTING alarm is active on member m1."},
 	{check.AlarmActive, Of(WithAlarms(cluster.Alarm{Type: cluster.Corrupt})), "refers to no member: the members have different data"},
