@@ -85,7 +85,9 @@ func TestCrashIsExplainedByPrecedingErrors(t *testing.T) {
 // Real members have exited with these errors. They come from libraries, so they are not listed in testdata/exits.tsv.
 func TestLibraryErrorsAreClassified(t *testing.T) {
 	const missing = `,"error":"open /etc/a: no such file or directory"`
+	const legacyEntry = "panic: unmarshal should never fail (proto: cannot parse invalid wire-format data) [recovered]"
 	for log, want := range map[string]check.ID{
+		line(0, "panic", "execute job failed", "") + legacyEntry:                                                                 check.VersionDoesNotFit,
 		line(0, "fatal", "listener failed", missing):                                                                             check.CertificateFiles,
 		line(0, "warn", "failed to verify flags", missing):                                                                       check.ConfigFileUnreadable,
 		line(0, "fatal", "discovery failed", `,"error":"invalid key: no PEM"`):                                                   check.TokenSettingsInvalid,

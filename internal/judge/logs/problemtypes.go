@@ -178,6 +178,11 @@ var clusterProblems = []problemType{
 		pattern: lazyregexp.New(`version \S+ is not supported`),
 	},
 	{
+		id: check.VersionDoesNotFit, level: etcdlog.Fatal, verb: doesNotStart,
+		text:    "it cannot parse a log entry, as happens to 3.7.0 to 3.7.3 with entries from 3.5; 3.7.4 reads those",
+		phrases: []string{"unmarshal should never fail (proto:"},
+	},
+	{
 		id: check.JoinPeersUnreachable, level: etcdlog.Error, verb: doesNotStart,
 		text:    "it cannot join, because none of its peers returns the member list",
 		phrases: []string{"cannot fetch cluster info from peer urls", "from the given URLs"},
