@@ -133,6 +133,8 @@ type foreignDirectory struct {
 	address string   // the same for etcd-monitor
 	backups []string // their names, oldest first
 	taken   []time.Time
+	// revision is that of all three, which are equal. They count because the cluster is still at it.
+	revision int64
 }
 
 func newForeignDirectory(t *testing.T, h backupTool, dir, address string, snapshot []byte) foreignDirectory {
@@ -166,7 +168,7 @@ func (s foreignDirectory) find(pattern string) backup.State {
 	s.t.Helper()
 	backend, err := objectstore.Find(s.address+pattern, config.ObjectStore{})
 	etcdtest.OK(s.t, err)
-	state, err := new(backup.Finder).Scan(s.t.Context(), backend, backup.Owner{})
+	state, err := new(backup.Finder).Scan(s.t.Context(), backend, backup.Owner{Revision: s.revision, Seen: time.Now()})
 	etcdtest.OK(s.t, err)
 	return state
 }
@@ -188,16 +190,22 @@ func TestGuestChecksAreInvisibleToOtherBackupTools(t *testing.T) {
 	etcdtest.OK(t, err)
 	record, err := os.ReadFile(ours + ".json")
 	etcdtest.OK(t, err)
+	saved, err := backup.Describe(t.Context(), ours)
+	etcdtest.OK(t, err)
 	server := s3test.Start(t, "etcd")
 
 	directories := 0
 	create := func(t *testing.T, h backupTool) foreignDirectory {
 		directories++
-		if h.inStore {
-			return newForeignDirectory(t, h, filepath.Join(server.Dir, "etcd", strconv.Itoa(directories)), fmt.Sprint("s3://etcd/", directories), snapshot)
-		}
 		dir := filepath.Join(t.TempDir(), "snapshots")
-		return newForeignDirectory(t, h, dir, dir, snapshot)
+		address := dir
+		if h.inStore {
+			dir, address = filepath.Join(server.Dir, "etcd", strconv.Itoa(directories)), fmt.Sprint("s3://etcd/", directories)
+		}
+
+		s := newForeignDirectory(t, h, dir, address, snapshot)
+		s.revision = saved.Revision
+		return s
 	}
 	for _, h := range hosts {
 		t.Run(h.name, func(t *testing.T) { testCheckAsGuest(t, create(t, h)) })

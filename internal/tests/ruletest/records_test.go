@@ -38,7 +38,7 @@ var ofOneTarget = strings.Fields(`etcd_server:proposals_failing:ongoing
 var ofRareFaults = strings.Fields(`etcd_server:cluster_retired etcd_server:rival_leaders etcd_server:data_differs
 	etcd_server:grpc_errors:slow_burn etcd_server:wal_fsync_stuck etcd_server:target_removed
 	etcd_server:name_shared etcd_server:namesake_peer etcd_server:peers_have_leader etcd_server:namesake_leaderless
-	etcd_server:namesake_unreachable etcd_server:requests_unseen
+	etcd_server:namesake_unreachable etcd_server:requests_unseen etcd_server:restarts:count2h
 	etcd_server:db_growth_paused etcd_server:db_growth_undone etcd_server:no_targets
 	etcd_server:cluster_watchers:delta1d etcd_server:cluster_watchers:delta3d etcd_server:watchers_growing etcd_server:watchers_settled`)
 
