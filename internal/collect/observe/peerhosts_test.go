@@ -51,8 +51,8 @@ func TestPeerHostsGetPasswordWithoutTLS(t *testing.T) {
 
 func TestPeerHostsAreNotTakenFromUnconfirmedList(t *testing.T) {
 	o := &Observer{opts: options(nil, onlyAt("b.test"))}
-	stale := cluster.Membership{List: []cluster.ListedMember{{ID: 2, Name: "b", ClientURLs: []string{"http://b.test:2379"}}}}
-	if found := o.discover(stale); len(found) > 0 {
+	stale := []cluster.ListedMember{{ID: 2, Name: "b", ClientURLs: []string{"http://b.test:2379"}}}
+	if found := o.discover(cluster.Membership{List: stale}); len(found) > 0 {
 		t.Errorf("%s was asked", found[0].URL)
 	}
 }

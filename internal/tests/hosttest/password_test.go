@@ -27,7 +27,7 @@ func TestLocalCommandsReachPeersWithPassword(t *testing.T) {
 		"etcd-monitor ctl --local --config.file=/run/monitor.yml",
 	} {
 		m.expect(ctl+" ok-to-stop --hand-over --wait=1m", 0, "Yes, node-a may be stopped")
-		m.expect(ctl+defrag, 0, "defragment b", "defragment c")
+		m.expect(ctl+defrag, 0, "b frees", "c frees")
 		m.expect(ctl+replace, 0)
 	}
 
@@ -43,5 +43,5 @@ func TestLocalCommandsReachPeersWithPassword(t *testing.T) {
 	// Only the settings name b, once the data is gone.
 	m.Run("systemctl stop etcd; rm -r " + dataDir + "/member")
 	m.expect(byFlag+" ok-to-stop", 3, "get no password", "no member is responding")
-	m.expect("etcd-monitor ctl --local get key --user=root:"+rootPassword, 1, "get no password")
+	m.expect("etcd-monitor ctl --local get key --user=root:"+rootPassword, 2, "get no password")
 }
