@@ -72,7 +72,10 @@ func (s *settings) discoverLocalClusters(ctx context.Context, file *config.File)
 	clusters, byName := host.ClusterConfigs(hosts, base), map[string]*localCluster{}
 	for i, c := range clusters {
 		h := &localCluster{Host: hosts[i], discovered: true, configured: configured}
-		c = h.acceptAutoTLS(c, base)
+		c, withheld := cli.WithoutUnlistedPeers(h.acceptAutoTLS(c, base), h.Host, false)
+		if withheld != "" {
+			h.note(withheld)
+		}
 		c.Endpoints = h.withPeersInSettings(ctx, c)
 		clusters[i] = c
 

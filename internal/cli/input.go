@@ -85,9 +85,6 @@ func (in *Input) Note(flag, value string) {
 	in.flags = append(in.flags, GivenFlag{Name: flag, Value: value})
 }
 
-// Flags returns the flags on the command line, in their order.
-func (in *Input) Flags() []GivenFlag { return in.flags }
-
 // Value returns the value of a command-line flag, or "" if the flag was not given. The value of a boolean
 // flag is "true" or "false".
 func (in *Input) Value(flag string) string { return in.given[flag] }

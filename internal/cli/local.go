@@ -61,8 +61,8 @@ func LocalMembers(
 		}
 
 		var withheld string
-		if hasLogin := addsLogin || clusters[i].Auth.Enabled() || clusters[i].Operations.Username != ""; hasLogin {
-			clusters[i], withheld = withoutUnlistedPeers(clusters[i], h)
+		if clusters[i], withheld = WithoutUnlistedPeers(clusters[i], h, addsLogin); withheld != "" {
+			withheld = " " + withheld
 		}
 		found = strings.TrimSpace(found + " " + h.Summary(clusters[i]) + withheld + Doubts(h))
 	}
@@ -73,17 +73,19 @@ func LocalMembers(
 	return file.WithClusters(clusters), byName, found, nil
 }
 
-// withoutUnlistedPeers returns c without the endpoints that no member list confirms, because they may belong to
-// strangers by now. If there were any, it also returns a sentence about them, preceded by a space.
-func withoutUnlistedPeers(c config.Cluster, h *host.Host) (_ config.Cluster, note string) {
+// WithoutUnlistedPeers keeps a password from the endpoints that no member list confirms, because they may belong to
+// strangers by now. It returns c without them, and a sentence about them if there were any. For addsLogin, see
+// [LocalMembers].
+func WithoutUnlistedPeers(c config.Cluster, h *host.Host, addsLogin bool) (_ config.Cluster, note string) {
 	unlisted := h.EndpointsFromSettings()
-	if len(unlisted) == 0 {
+	hasLogin := addsLogin || c.Auth.Enabled() || c.Operations.Username != ""
+	if !hasLogin || len(unlisted) == 0 {
 		return c, ""
 	}
 
 	c.Endpoints = lists.Filter(c.Endpoints, func(e string) bool { return !slices.Contains(unlisted, e) })
-	return c, " Hosts that only its settings name get no password: if they are still members, " +
-		"replace --local with --endpoints=" + strings.Join(unlisted, ",") + "."
+	return c, "Hosts that only etcd's settings name get no password: if they are still members, " +
+		"connect with --endpoints=" + strings.Join(unlisted, ",") + "."
 }
 
 // Clusters returns one Host for each cluster that has a member on this host. If no etcd is listening at the

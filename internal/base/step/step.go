@@ -239,6 +239,8 @@ type Expected struct {
 	// IsAmbiguous is true if the old cluster may have the same ID. Only a member's host can then tell the two apart.
 	IsAmbiguous bool `json:"ambiguous,omitzero"`
 
+	// WasCompared is true if the plan could read the member list of the cluster that it replaces.
+	WasCompared bool `json:"compared,omitzero"`
 	// Former are the members of the old cluster that the plan does not restore. None of them may have a leader.
 	Former []Witness `json:"former,omitempty"`
 	// Bystander is a member of a cluster that the plan leaves alone. An answer from that cluster proves nothing.

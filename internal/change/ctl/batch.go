@@ -53,6 +53,8 @@ func (b *batch) run(ctx context.Context, stdout, stderr io.Writer) error {
 	if err != nil {
 		return err
 	}
+
+	b.target.hasEtcdctlLogin = file.hasLogin // --local must know that before it chooses the endpoints.
 	c, err := b.target.cluster(ctx)
 	if err != nil {
 		return err
@@ -108,8 +110,9 @@ const largeBatchBytes = 8 << 20
 
 // batchFile is a batch that has been checked. It keeps only the text, which is far smaller than the parsed commands.
 type batchFile struct {
-	text  string
-	count int // of commands
+	text     string
+	count    int  // of commands
+	hasLogin bool // whether a command has its own user or token
 }
 
 // read reads and checks the whole batch without running any command.
@@ -146,6 +149,7 @@ func (b *batch) read() (*batchFile, error) {
 			return nil, cli.UsageError(fmt.Errorf("%s:%d: %w", name, l.Line, err))
 		}
 		file.count++
+		file.hasLogin = file.hasLogin || hasLogin(flagsOverridingEnv(l.Command))
 	}
 	return file, nil
 }

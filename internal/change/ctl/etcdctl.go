@@ -85,8 +85,7 @@ func (t *target) runInEtcdctl(ctx context.Context, args []string, stdout, stderr
 	}
 
 	t.hasEtcdctlEndpoints = slices.Contains(flags, "endpoints")
-	t.hasEtcdctlLogin = slices.Contains(flags, "user") || slices.Contains(flags, "auth-jwt-token") ||
-		os.Getenv(variableForFlag("auth-jwt-token")) != ""
+	t.hasEtcdctlLogin = hasLogin(flags)
 	c, err := t.configuredCluster(ctx)
 	if err != nil {
 		return cli.Fail(stderr, err)
@@ -323,4 +322,10 @@ func flagForVariable(variable string) string {
 		return ""
 	}
 	return strings.ToLower(strings.ReplaceAll(name, "_", "-"))
+}
+
+// hasLogin reports whether an etcdctl command with these flags logs in, whatever the configuration says.
+func hasLogin(flags []string) bool {
+	hasToken := slices.Contains(flags, "auth-jwt-token") || os.Getenv(variableForFlag("auth-jwt-token")) != ""
+	return hasToken || slices.Contains(flags, "user")
 }

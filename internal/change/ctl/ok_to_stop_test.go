@@ -288,7 +288,7 @@ func TestOKToStopSaysNoAfterFailedHandover(t *testing.T) {
 	var said strings.Builder
 	killTransferee := onWrite(func() {
 		for _, m := range c.Members()[1:] {
-			if m.Running() && strings.HasSuffix(said.String(), "transfers leadership to "+m.Name()+"\n") {
+			if m.Running() && strings.HasSuffix(said.String(), "to transfer leadership to "+m.Name()+"\n") {
 				etcdtest.OK(t, m.Kill())
 			}
 		}

@@ -109,7 +109,7 @@ func (q *repairQuorum) run(ctx context.Context, site platform.Site, stdout, stde
 
 // plan may correct the data directory in site.
 func (q *repairQuorum) plan(ctx context.Context, site *platform.Site, stderr io.Writer) (none recovery.Recovery, err error) {
-	request := recovery.Request{Site: *site, LookUp: local.NewLookUp(ctx)}
+	request := recovery.Request{Site: *site}
 	if q.kubernetes != keepRevision {
 		request.RaiseTo = snapshot.BumpAt(time.Now(), 0)
 	}
@@ -144,6 +144,10 @@ func (q *repairQuorum) plan(ctx context.Context, site *platform.Site, stderr io.
 	if m := q.target.ownMember; m != nil {
 		request.Peers = host.PeersInSettings(m)
 	}
+
+	forNames, cancel := context.WithTimeout(ctx, listTimeout) // DNS may depend on the cluster that is down.
+	defer cancel()
+	request.LookUp = local.NewLookUp(forNames)
 
 	r := recovery.Plan(request)
 	if len(r.Refusals) == 0 && !platform.HasOwnProcedures(*site) { // Such a platform chooses the addresses itself.

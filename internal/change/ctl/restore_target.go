@@ -52,11 +52,14 @@ func (s *snapshotRestore) findTarget(ctx context.Context, r *snapshot.Restore, i
 		return snapshot.CompareMembers(listed, snapshot.Planned(r.Members), lookUp)
 	}
 
-	stored := s.storedCluster(ctx, r, compare)
 	running, err := s.runningCluster(ctx, r, compare)
+	if running != nil && running.IsReplaced {
+		return running, nil
+	}
 
+	stored := s.storedCluster(ctx, r, compare)
 	switch {
-	case stored == nil, running != nil && running.IsReplaced:
+	case stored == nil:
 		return running, err
 	case running != nil && running.id == stored.id: // Only the host knows if its member is getting a new address.
 		running.Target = stored.Target
@@ -159,12 +162,16 @@ func (s *snapshotRestore) compareKeys(ctx context.Context, c *ops.Cluster, v *cl
 func (s *snapshotRestore) compareWithTarget(ctx context.Context, r *snapshot.Restore, isNamed bool) (lost string, notes []string) {
 	lost = "all writes later than the backup " + s.file
 	seen, err := s.findTarget(ctx, r, isNamed)
-	if seen == nil {
-		const text = "Not compared with the cluster, which may have other members or data"
-		if !isNamed {
-			return lost, []string{text + ". For that, add --endpoints or --local."}
-		}
-		return lost, []string{s.target.planNote(text + ": " + strings.ReplaceAll(err.Error(), "\n", "; ") + ".")}
+	const notCompared = "Not compared with the cluster, which may have other members or data"
+	switch {
+	case seen == nil && isNamed:
+		return lost, []string{s.target.planNote(notCompared + ": " + strings.ReplaceAll(err.Error(), "\n", "; ") + ".")}
+	case seen == nil:
+		return lost, []string{notCompared + ". For that, add --endpoints or --local."}
+	case !isNamed && !seen.IsReplaced && seen.foreign != "" && !platform.HasOwnProcedures(r.Site):
+		// Nothing ties this etcd to the plan, so the cluster that the plan replaces is elsewhere.
+		return lost, []string{s.target.planNote(notCompared + ": only " + seen.title + " was found, which has no planned member, " +
+			"and the backup is of another cluster. For the right one, add --endpoints.")}
 	}
 
 	// A platform's own procedure restores the machine on which it runs, whatever addresses the backup has.
@@ -204,8 +211,8 @@ func (t *target) describeTarget(compared *snapshot.Target, title string) []strin
 		return []string{t.planNote("No planned member belongs to " + title + " (" + describe(compared.Members) + "), " +
 			"so this may be a rehearsal or a copy, and no step is for that cluster. If it is to be replaced, stop it yourself.")}
 	case compared != nil && len(compared.Former) > 0:
-		return []string{t.planNote("Not restored, although " + title + " lists them: " + describe(compared.Former) + ". " +
-			"They must stop, and can join again without data. To restore them too, add them with --initial-cluster.")}
+		return []string{t.planNote("The plan does not restore " + describe(compared.Former) + ", which " + title + " lists. " +
+			"etcd must stop there for good.")}
 	}
 	return nil
 }

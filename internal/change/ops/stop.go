@@ -73,7 +73,7 @@ func (c *Cluster) OKToStop(ctx context.Context, q StopQuestion, notify func(stri
 		return d.StopAnswer, err
 	}
 
-	notify(d.Leader + " transfers leadership to " + d.transferee.Label)
+	notify("asking " + d.Leader + " to transfer leadership to " + d.transferee.Label)
 	return c.handOverAndAskAgain(ctx, q, d)
 }
 

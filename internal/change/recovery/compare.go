@@ -28,20 +28,20 @@ func rankSources(sources []*Source) {
 }
 
 // historyConflict returns the reason why other cannot be confirmed to share the chosen source's history. It returns
-// "" if other is an earlier or later state of that history. isProven is false if the two could not be compared.
-func historyConflict(chosen, other *Source, difference Difference) (why string, isProven bool) {
+// "" if other is an earlier or later state of that history.
+func historyConflict(chosen, other *Source, difference Difference) string {
 	if other.Revision == nil && !other.hasCompleteLog() {
-		return fmt.Sprintf("%v cannot be read and may contain newer data (%s)", other, other.Damage), false
+		return fmt.Sprintf("%v cannot be read and may contain newer data (%s)", other, other.Damage)
 	}
 	if why := clusterMismatch(chosen, other); why != "" {
-		return why, true
+		return why
 	}
 
 	// Detect a restore between the two sources. A restore resets the raft index but keeps the revision.
 	if hasImpossibleRevision(chosen, other) || hasImpossibleRevision(other, chosen) {
 		return fmt.Sprintf("%v has revision %d at raft entry %d, but %v has revision %d at entry %d: "+
 			"the cluster was restored or recreated in between, or one of them has lost data",
-			other, *other.Revision, other.appliedIndex, chosen, *chosen.Revision, chosen.appliedIndex), true
+			other, *other.Revision, other.appliedIndex, chosen, *chosen.Revision, chosen.appliedIndex)
 	}
 
 	switch revision, err := difference(chosen, other); {
@@ -49,11 +49,11 @@ func historyConflict(chosen, other *Source, difference Difference) (why string, 
 		// Ignore the error: this is a running member and its own directory at the same revision, and the
 		// operator may simply lack permission to read the keys.
 	case err != nil:
-		return fmt.Sprintf("the keys of %v cannot be compared with those of %v: %v", other, chosen, err), false
+		return fmt.Sprintf("the keys of %v cannot be compared with those of %v: %v", other, chosen, err)
 	case revision != 0:
-		return fmt.Sprintf("%v and %v differ at revision %d: they have different histories, or one is damaged", other, chosen, revision), true
+		return fmt.Sprintf("%v and %v differ at revision %d: they have different histories, or one is damaged", other, chosen, revision)
 	}
-	return "", false
+	return ""
 }
 
 // clusterMismatch returns the reason to suspect that a and b belong to different clusters, or "" if there is none. A
@@ -85,7 +85,7 @@ func ClusterMismatch(recorded string, listed []cluster.ListedMember, id cluster.
 	case recorded != "":
 		return "its record has the cluster ID " + ops.FormatKey(recorded)
 	}
-	return "they have no member in common"
+	return "they have no member ID in common"
 }
 
 // hasImpossibleRevision reports whether a has a higher revision than b without having applied more raft entries. That is

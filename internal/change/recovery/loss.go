@@ -9,6 +9,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/change/ops/snapshot"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -31,6 +32,11 @@ func (p *planner) describeLoss() {
 	slices.Sort(p.LostKeys)
 	p.LostKeys = slices.Compact(p.LostKeys)
 	lines = append(lines, describeLostKeys(p.LostKeys))
+	losesV2Keys := p.chosen.hasV2Keys && !platform.HasOwnProcedures(p.Site)
+	if losesV2Keys {
+		lines = append(lines, "In any case, a restore loses the keys that were written through the v2 API. "+
+			"To keep them, use etcd's own --force-new-cluster instead of this plan.")
+	}
 
 	if _, unread := p.partitionVoters((*Source).hasCompleteLog); len(unread) > 0 && !p.losesNothing() {
 		lines = append(lines, fmt.Sprintf("The total loss is unknown, because no complete log of %s was given (--data-dir).",
@@ -45,6 +51,9 @@ func (p *planner) describeLoss() {
 
 	p.Lost = strings.Join(slices.DeleteFunc(lines, func(line string) bool { return line == "" }), "\n")
 	p.LostOutline = p.outlineLoss()
+	if losesV2Keys {
+		p.LostOutline = "ALL KEYS of the v2 API; of the others, " + p.LostOutline
+	}
 }
 
 func (p *planner) outlineLoss() string {
@@ -53,7 +62,7 @@ func (p *planner) outlineLoss() string {
 	}
 
 	if stranger := p.strangerReplaced(); stranger != nil {
-		return fmt.Sprintf("ALL KEYS of %v, because %v is of another cluster or history", stranger, p.chosen)
+		return fmt.Sprintf("ALL KEYS of %v, because %v is of another cluster", stranger, p.chosen)
 	}
 
 	text := fmt.Sprintf("all writes later than %s of %v", p.chosen.describeLastEntry(), p.chosen)
@@ -69,7 +78,7 @@ func (p *planner) describeLossBoundary() string {
 			"Each such write is in one of the given logs, and %v has them all.", p.chosen)
 	}
 	if stranger := p.strangerReplaced(); stranger != nil {
-		return fmt.Sprintf("All keys of %v, because %v is of another cluster or history. Only its own keys come back, up to %s.",
+		return fmt.Sprintf("All keys of %v, because %v is of another cluster. Only its own keys come back, up to %s.",
 			stranger, p.chosen, p.chosen.describeLastEntry())
 	}
 	return fmt.Sprintf("Whatever the cluster accepted after %s, where %v ends.", p.chosen.describeLastEntry(), p.chosen)

@@ -69,11 +69,23 @@ func (f *Files) read(ctx context.Context, site platform.Site, directories, backu
 	}
 
 	for _, s := range f.Sources {
-		if err := f.findRepair(s); err != nil {
+		if err := f.examine(s); err != nil {
 			return err
 		}
 	}
 	return ctx.Err()
+}
+
+// examine adds to a source what takes further reads of its directory.
+func (f *Files) examine(s *Source) (err error) {
+	if s.dir == nil {
+		return nil
+	}
+
+	if s.hasV2Keys, err = datadir.HasV2Keys(s.dir.Path); err != nil {
+		return fmt.Errorf("data directory %s: %w", s.Name, err)
+	}
+	return f.findRepair(s)
 }
 
 // AddDirectory adds the data directory of a member on this host, unless it is already a source. It reports whether it
@@ -88,7 +100,7 @@ func (f *Files) AddDirectory(site platform.Site) bool {
 	d, err := datadir.ReadWithLog(site.DataDir, site.WALDir, f.workDir)
 	if err == nil {
 		s = directorySource(site.DataDir, &d)
-		err = f.findRepair(s)
+		err = f.examine(s)
 	}
 	if err != nil {
 		f.AddUnread(site.DataDir, err.Error())

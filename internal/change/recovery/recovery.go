@@ -105,8 +105,6 @@ type planner struct {
 	chosen *Source
 	// relatedSources lists the sources that share the chosen source's history, including the chosen source itself.
 	relatedSources []*Source
-	// strangers lists the sources that are known to have another history.
-	strangers []*Source
 	// doubts lists the reasons why the chosen source may not be the best one.
 	doubts []string
 }
@@ -227,18 +225,12 @@ func (p *planner) chooseSource() {
 // it requires the operator to choose a source with --use.
 func (p *planner) compareSources() {
 	for _, s := range p.Sources {
-		why, isProven := "", false
-		if s != p.chosen {
-			why, isProven = historyConflict(p.chosen, s, p.Difference)
-		}
-
-		if why == "" {
+		if s == p.chosen {
 			p.relatedSources = append(p.relatedSources, s)
-			continue
-		}
-		p.doubts = append(p.doubts, why)
-		if isProven {
-			p.strangers = append(p.strangers, s)
+		} else if why := historyConflict(p.chosen, s, p.Difference); why != "" {
+			p.doubts = append(p.doubts, why)
+		} else {
+			p.relatedSources = append(p.relatedSources, s)
 		}
 	}
 

@@ -228,6 +228,8 @@ func TestPlanRequiresChoiceIfSourcesConflict(t *testing.T) {
 
 func TestPlanDescribesDataLoss(t *testing.T) {
 	plans{
+		"keys of v2":           {given(directory(1, 50), func(r *Request) { r.Files[0].hasV2Keys = true }), "through the v2 API"},
+		"a damaged member":     {given(runs(1, 50), directory(2, 50), differ(7, nil), use("m1")), "after revision 40|!All keys"},
 		"a minority":           {given(directory(1, 50)), "!Nothing|no complete log of m2 or m3|as soon as 2 of 3"},
 		"a majority":           {given(directory(1, 50), directory(2, 45)), "Nothing|m1 and m2 is intact"},
 		"one on an empty disk": {given(directory(1, 50), directory(2, 3)), "!Nothing|!is intact"},

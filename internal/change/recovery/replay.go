@@ -15,7 +15,7 @@ import (
 // findRepair determines whether etcd can replay the log of a damaged directory onto the directory's own
 // database, an empty database or a backup. It records the result in s.
 func (f *Files) findRepair(s *Source) error {
-	if s.dir == nil || s.Damage == "" {
+	if s.Damage == "" {
 		return nil
 	}
 
@@ -36,7 +36,7 @@ func (f *Files) findRepair(s *Source) error {
 
 	if replay != nil {
 		s.repaired = directorySource(s.Name, after)
-		s.repaired.Damage, s.repaired.replay = s.Damage, replay
+		s.repaired.Damage, s.repaired.replay, s.repaired.hasV2Keys = s.Damage, replay, s.hasV2Keys
 	}
 	return nil
 }

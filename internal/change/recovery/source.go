@@ -67,6 +67,7 @@ type Source struct {
 	appliedIndex uint64 // raft index that corresponds to Revision
 	members      []cluster.ListedMember
 	alarms       []cluster.Alarm
+	hasV2Keys    bool // known only for a directory
 	database     *datadir.Database
 	dir          *datadir.Directory
 	file         string // the file to restore if method is restoreOnAllVoters

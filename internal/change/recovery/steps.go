@@ -200,7 +200,7 @@ func (p *planner) expected(clusterID string) step.Expected {
 
 func (p *planner) lastEntry(ctl string, expected step.Expected) step.Entry {
 	s := p.Site.Step(step.Verify)
-	s.Ctl = ctl
+	s.Ctl, expected.WasCompared = ctl, true // These plans rest on a member's own list.
 	return step.LastEntry(s, expected, false)
 }
 
@@ -272,7 +272,8 @@ func (p *planner) checkData(ctl, note string) {
 func (p *planner) rejoinOtherVoters(ctl string, members []backup.Member) {
 	if len(p.members())+len(p.Members) == 0 {
 		p.addCtl("adds the other members, which you start without data",
-			"Add the other members again, one at a time, with their names and peer URLs. No source has the member list.",
+			"Add the other members again, one at a time, with their names and peer URLs. No source has the member list. "+
+				"If a data directory has a file named member, remove that just before the start.",
 			ctl+" member add NAME --peer-urls=URL --promote")
 	}
 

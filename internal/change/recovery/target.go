@@ -16,8 +16,8 @@ func (p *planner) compareWithTarget(planned []backup.Member) {
 	listsMembers := func(s *Source) bool { return s.isMemberState() && len(s.members) > 0 }
 
 	// Indexes of different clusters do not compare, and the one that runs is the one that clients use.
-	runs := func(s *Source) bool { return s.Kind == RunningMember && listsMembers(s) }
-	from := cmp.Or(lists.First(p.strangers, runs), lists.First(p.Sources, listsMembers))
+	isRunningStranger := func(s *Source) bool { return s.Kind == RunningMember && listsMembers(s) && p.isStranger(s) }
+	from := cmp.Or(lists.First(p.Sources, isRunningStranger), lists.First(p.Sources, listsMembers))
 	if from == nil {
 		return
 	}
@@ -29,5 +29,11 @@ func (p *planner) strangerReplaced() *Source {
 	if p.Target.IsBystander() {
 		return nil
 	}
-	return lists.First(p.strangers, (*Source).isMemberState)
+	return lists.First(p.Sources, p.isStranger)
+}
+
+// isStranger reports whether s is a member of another cluster than the chosen source's.
+func (p *planner) isStranger(s *Source) bool {
+	isIdentified := s.ClusterID != "" || len(s.members) > 0
+	return s != p.chosen && s.isMemberState() && isIdentified && clusterMismatch(p.chosen, s) != ""
 }

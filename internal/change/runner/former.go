@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -28,8 +29,8 @@ func (r *run) compareWithOldData() {
 	ofBackup := r.Member.IDs
 	isInBackup := func(m cluster.ListedMember) bool { return slices.Contains(ofBackup, step.ID(m.ID)) }
 	if len(ofBackup) > 0 && !slices.ContainsFunc(stored.Members, isInBackup) {
-		r.say("Warning: the data here is of cluster %s, which has no member in common with the backup. "+
-			"All of its keys will be replaced.", stored.ClusterID)
+		r.say("Warning: the data here is of cluster %s, which has no member ID in common with the backup. "+
+			"That is expected only after a rebuild or a restore. All of its keys will be replaced.", stored.ClusterID)
 	}
 
 	// The step of a planned member is named after it.
@@ -41,6 +42,19 @@ func (r *run) compareWithOldData() {
 		r.say("The data here also lists %s, which this plan does not restore. Run the step for %s there.",
 			display.List(names), snapshot.FormerMembers)
 	}
+}
+
+// requireNoBystanderHere keeps a rehearsal from replacing a running member of the cluster that its plan leaves alone.
+// Addresses cannot tell, because the rehearsal may have other ports on the same host.
+func (r *run) requireNoBystanderHere() error {
+	dir := r.dirWithData()
+	for _, m := range r.Machines.Others {
+		if isBystander := m.Step == ""; isBystander && slices.Contains(m.IDs, ownerOfData(dir)) && r.isInUse(dir) {
+			return r.confirmMachine(fmt.Sprintf("etcd is running on %s as %s, of the cluster that this plan leaves alone. "+
+				"The next steps would stop it.", dir, m.Name))
+		}
+	}
+	return nil
 }
 
 // formerMembers returns those of the plan, and those that this machine's old data has listed.
@@ -58,7 +72,7 @@ func (r *run) formerMembers() ([]step.Witness, error) {
 // askFormerMembers adds what the former members say of themselves to the finding. facts are those of the new cluster.
 func (r *run) askFormerMembers(facts *ops.Facts, seen *finding) {
 	former, err := r.formerMembers()
-	if err != nil {
+	if isNeedless := r.Expected.WasCompared && errors.Is(err, errNeedsRoot); err != nil && !isNeedless {
 		seen.doubts = append(seen.doubts, fmt.Sprintf("it is unknown whether the old data has listed other members: %v.", err))
 	}
 
@@ -84,12 +98,20 @@ func (r *run) askFormerMembers(facts *ops.Facts, seen *finding) {
 		return slices.ContainsFunc(former, hasLeader) || !slices.ContainsFunc(former, runs), nil
 	})
 
+	// A member that rejects our certificate, or whose certificate we reject, may well have a leader.
+	hidesItself := func(url string) bool {
+		_, hasAnswered := said[url]
+		return !hasAnswered && r.accepts(r.ctx, url)
+	}
 	for _, m := range former {
 		switch {
 		case hasLeader(m):
 			seen.oldMajority = append(seen.oldMajority, m.Name)
 		case runs(m):
 			seen.doubts = append(seen.doubts, "the former member "+m.Name+" still serves its old data. Stop it for good.")
+		case slices.ContainsFunc(m.URLs, hidesItself):
+			seen.doubts = append(seen.doubts, "something accepts connections at the address of the former member "+m.Name+
+				", but does not say what it is. Make sure that etcd is stopped there.")
 		case len(m.URLs) > 0:
 			r.say("The former member %s does not respond at %s.", m.Name, strings.Join(lists.Map(m.URLs, cluster.SafeEndpoint), ","))
 		}

@@ -7,7 +7,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/disk"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lazyregexp"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/platform"
-	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
 // etcd without data founds a cluster, unless its initial-cluster-state is "existing". After a reboot, the machines that
@@ -20,10 +19,16 @@ func (r *run) willEmpty() {
 	isSafe := platform.IsStaticPod(r.site) || r.willRequireExistingCluster()
 
 	r.willMoveAside()
-	if !isSafe {
-		r.willBlockStart()
-		r.willSay("Remove " + r.dir + "/member just before you start etcd as a new member, with the settings for that.")
+	if isSafe {
+		return
 	}
+
+	blocker := r.dir + "/member"
+	if !exists(r.dir) { // The step must create it, and may not know which user etcd will run as.
+		blocker = r.dir
+	}
+	r.willBlockStart()
+	r.willSay("Remove " + blocker + " just before you start etcd as a new member, with the settings for that.")
 }
 
 const clusterState = "initial-cluster-state"
@@ -38,30 +43,44 @@ func (r *run) willRequireExistingCluster() bool {
 		return false
 	}
 
-	state := r.etcd.Settings.Get(clusterState)
+	state, isSet := r.etcd.Settings.Lookup(clusterState)
 	if !state.Value.Is("existing") {
-		file := state.Origin.File
-		text, err := os.ReadFile(file)
-		if err != nil || withExistingCluster(string(text), state.Origin) == string(text) || disk.CheckWritable(file) != nil {
+		at, edit := state.Origin, changeState
+		if !isSet { // etcd's default is "new".
+			at, edit = r.etcd.Settings.Get("initial-cluster").Origin, addState
+		}
+
+		edited := func(text string) string { return editLine(text, at.Line, edit) }
+		text, err := os.ReadFile(at.File)
+		if err != nil || edited(string(text)) == string(text) || disk.CheckWritable(at.File) != nil {
 			return false
 		}
 
-		r.will("change "+state.String()+" to existing, so that etcd cannot found a cluster", func() error {
-			return editFile(file, func(text string) string { return withExistingCluster(text, state.Origin) })
-		})
+		what := "set " + clusterState + " to existing in " + at.File + ", so that etcd cannot found a cluster"
+		r.will(what, func() error { return editFile(at.File, edited) })
 	}
 
 	r.willRun(r.site.Reload()...) // An earlier attempt may have changed the unit, and ended there.
 	return true
 }
 
-// withExistingCluster changes only the line that etcd gets the setting from.
-func withExistingCluster(text string, at host.Origin) string {
+// editLine changes one line of a text, counted from 1.
+func editLine(text string, number int, edit func(string) string) string {
 	lines := strings.Split(text, "\n")
-	if i := at.Line - 1; i >= 0 && i < len(lines) {
-		lines[i] = stateIsNew.ReplaceAllString(lines[i], "${1}existing")
+	if i := number - 1; i >= 0 && i < len(lines) {
+		lines[i] = edit(lines[i])
 	}
 	return strings.Join(lines, "\n")
+}
+
+func changeState(line string) string { return stateIsNew.ReplaceAllString(line, "${1}existing") }
+
+// addState puts the setting before the line that has initial-cluster, if that is in a file of variables.
+func addState(line string) string {
+	if !strings.HasPrefix(line, platform.VariableFor("initial-cluster")+"=") {
+		return line
+	}
+	return platform.VariableFor(clusterState) + "=existing\n" + line
 }
 
 // blockerText is the content of a file in the place of the member directory. No release of etcd starts beside it.

@@ -403,6 +403,11 @@ func TestRehearsalRefusesTheMachinesOfTheRunningCluster(t *testing.T) {
 		m.is(1)
 		m.refuses(s, "looks like the machine of m1")
 
+		m.addresses = []int{1, 9} // The rehearsal is to run on the same host.
+		m.start()
+		m.refuses(s, "the cluster that this plan leaves alone")
+
+		m.stop()
 		m.addresses = []int{9} // The rehearsal has a copy of the disk.
 		m.do(s)
 	})

@@ -88,7 +88,7 @@ func (r *run) prepare() error {
 	if isOwnMachine && r.isMarked(r.dir) {
 		return alreadyDone("the restored data is in place.")
 	}
-	if err := first(r.requireMachine, r.requireUnchanged, r.requireOneMember, r.requireDataDir); err != nil {
+	if err := first(r.requireMachine, r.requireUnchanged, r.requireOneMember, r.requireDataDir, r.requireNoBystanderHere); err != nil {
 		return err
 	}
 	r.mentionOtherPlan()

@@ -54,6 +54,7 @@ type system struct {
 	openData func() []local.OpenData
 	lookUp   func(name string) []netip.Addr
 	ask      func(ctx context.Context, tls config.TLS, url string) cluster.Opt[look.Standing]
+	accepts  func(ctx context.Context, url string) bool
 	programs programs
 
 	// These read and write the files of etcd, which the tests' machines only imitate.
@@ -69,7 +70,7 @@ func Run(ctx context.Context, s step.Step, o Options) error {
 
 	r := &run{
 		ctx: ctx, Step: s, Options: o,
-		look: local.Look, openData: local.OpenDataDirs, lookUp: local.NewLookUp(ctx), ask: look.AskStanding,
+		look: local.Look, openData: local.OpenDataDirs, lookUp: local.NewLookUp(ctx), ask: look.AskStanding, accepts: look.Accepts,
 		programs: installed{}, readCommitted: datadir.ReadCommitted, writeData: snapshot.WriteMemberData,
 	}
 	return r.carryOut()

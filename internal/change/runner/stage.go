@@ -43,6 +43,7 @@ func (r *run) willRestore(source string, size int64, read func() (datadir.Commit
 
 	restore := func() (err error) {
 		data := snapshot.MemberData{Copied: r.Backup.Copied, Member: r.Machines.Own[0], Cluster: r.Restore}
+		data.Warn = func(doubt string) { r.say("Warning: %s.", doubt) }
 		if data.From, err = read(); err != nil {
 			return err
 		}
@@ -87,10 +88,8 @@ func (r *run) giveToEtcd(path string) error {
 // willMakeRoom queues the move of the old data before the restore, for a disk that cannot hold both. The record says
 // where that data goes, and etcd is kept from starting without any, in case the restore then fails.
 func (r *run) willMakeRoom() {
-	// A repeat must not forget where an earlier attempt has put the member's own data. The record is written before the move.
-	if into := r.willMoveAside(); r.record.Aside == "" || r.holdsOwnData(r.dir) {
-		r.record.Aside = into
-	}
+	// A repeat must not forget where an earlier attempt has put the old data. The record is written before the move.
+	r.record.Aside = cmp.Or(r.record.Aside, r.willMoveAside())
 	r.willBlockStart()
 }
 

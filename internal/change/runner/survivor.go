@@ -38,7 +38,7 @@ func (r *run) found() error {
 	case r.isMarked(r.dir):
 		r.willClearStage()
 		return r.finishStart("the recovered data is in place.", true)
-	case r.isMarked(r.stage()) && !r.holdsOwnData(r.dir):
+	case r.isMarked(r.stage()) && !r.holdsOriginal():
 		// An earlier attempt has restored the data. While the original is in place, etcd may have added to it since.
 		r.willFreeData()
 		r.willMoveAside()
@@ -51,6 +51,17 @@ func (r *run) found() error {
 	r.willPutInPlace()
 	r.willStartAndRecord(true)
 	return nil
+}
+
+// holdsOriginal reports whether the data directory still has the member's old data. The ID alone does not show that:
+// if the machine boots while the directory is empty, etcd may create empty data with the same ID.
+func (r *run) holdsOriginal() bool {
+	if !r.holdsOwnData(r.dir) {
+		return false
+	}
+
+	reached, _ := datadir.Reached(r.ctx, r.dir+"/member") // A log that cannot be read is not a new one.
+	return reached.Or(r.Survivor.Index) >= r.Survivor.Index
 }
 
 // willRestoreSurvivor queues the restore into the stage, and the move of the old data.
@@ -76,6 +87,9 @@ func (r *run) willRestoreSurvivor() error {
 	r.willFreeData()
 	source := data
 	if movesFirst {
+		if data == member {
+			r.record.Aside = "" // This is the data to restore, whatever an earlier attempt has moved.
+		}
 		r.willMakeRoom()
 		source = r.record.Aside + "/member"
 	}
@@ -138,8 +152,8 @@ func (r *run) findSurvivor() (string, error) {
 	own, member := r.Machines.Own[0], r.dir+"/member"
 
 	candidates := []string{r.Survivor.Source, member}
-	if r.record.Aside != "" { // An earlier attempt has moved the data to make room.
-		candidates = append(candidates, r.record.Aside+"/member")
+	if r.record.Aside != "" && !r.holdsOriginal() { // An earlier attempt has moved the data to make room.
+		candidates = slices.Insert(candidates, 0, r.record.Aside+"/member")
 	}
 	for _, dir := range candidates {
 		switch {

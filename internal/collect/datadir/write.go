@@ -83,6 +83,14 @@ func changesDatabase(request []byte) bool {
 	return false
 }
 
+// KeysOfRequest returns the keys that a request in the log may write.
+func KeysOfRequest(request []byte) (keys []string) {
+	for _, w := range appendWrite(nil, 0, 0, request) {
+		keys = append(keys, w.Keys...)
+	}
+	return keys
+}
+
 // keysOfTxn returns the keys that a transaction or its nested transactions may write.
 func keysOfTxn(txn []byte) (keys []string) {
 	for pending := [][]byte{txn}; len(pending) > 0; pending = pending[1:] {

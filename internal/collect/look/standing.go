@@ -55,13 +55,33 @@ func AskStanding(ctx context.Context, tls config.TLS, url string) cluster.Opt[St
 	return standingInMetrics(ctx, dialer, address)
 }
 
+// Accepts reports whether anything accepts a connection at a URL from a member list.
+func Accepts(ctx context.Context, url string) bool {
+	canonical, err := config.ParseEndpoints([]string{url}, false)
+	if err != nil || len(canonical) != 1 {
+		return false
+	}
+	at := etcd.Address{URL: canonical[0], Advertised: !cluster.IsLocal(canonical[0]), Loopback: true}
+
+	ctx, cancel := context.WithTimeout(ctx, standingTimeout)
+	defer cancel()
+	conn, err := dial(ctx, at)
+	if err != nil {
+		return false
+	}
+	_ = conn.Close() // Nothing was sent.
+	return true
+}
+
+func dial(ctx context.Context, at etcd.Address) (net.Conn, error) {
+	network, address := etcd.Network(at.URL)
+	return etcd.DialHost(ctx, nil, &net.Dialer{ControlContext: at.Control()}, network, address)
+}
+
 func standingInMetrics(ctx context.Context, dialer *etcd.Dialer, at etcd.Address) (unknown cluster.Opt[Standing]) {
 	transport := &http.Transport{
 		TLSClientConfig: dialer.TLSConfig(at.URL), DisableKeepAlives: true,
-		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-			network, address := etcd.Network(at.URL)
-			return etcd.DialHost(ctx, nil, &net.Dialer{ControlContext: at.Control()}, network, address)
-		},
+		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx, at) },
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, standingTimeout)

@@ -43,7 +43,7 @@ func freeSpace(s *Situation, f Finding) []display.Step {
 			"Add the client URL of a voting member to the endpoints, and run this diagnosis again."}}
 	case raised && !cluster.IsFalse(v.HasQuorum):
 		text, command := "Free up space and disarm the alarm. ", "repair nospace"
-		if hasNoSpareVoter := v.Voters.OK && v.Voters.V < 3; hasNoSpareVoter {
+		if voters, isKnown := v.Voters.Get(); isKnown && voters < 3 {
 			text += "All clients will have to wait during a defragmentation. "
 			command += " --allow-outage"
 		}

@@ -16,7 +16,7 @@ var targetDrills = []Drill{{
 	Quick: true,
 	Run: func(s *Site) {
 		plan := planForM1(s, s.Machine(1).ClientURL())
-		s.RequireOutput(plan, "lists them: m2 at "+s.Machine(2).PeerURL()+" and m3 at ", "that of m2 and m3")
+		s.RequireOutput(plan, "does not restore m2 at "+s.Machine(2).PeerURL()+" and m3 at ", "that of m2 and m3")
 		lacks(s, plan, "another cluster")
 		restoreBesideMajority(s, plan)
 	},
@@ -46,7 +46,7 @@ var targetDrills = []Drill{{
 
 		m1.Run("systemctl stop etcd")
 		plan := m1.Run(restore + "plain.db --initial-cluster=m1=" + m1.PeerURL())
-		s.RequireOutput(m1.Run(stepWith(s, plan, "machine of m1")), "no member in common with the backup")
+		s.RequireOutput(m1.Run(stepWith(s, plan, "machine of m1")), "no member ID in common with the backup")
 
 		// A cluster that is built from the same settings has the same IDs.
 		m1.KillAndWipe()

@@ -21,7 +21,7 @@ func TestOKToStopFindsThisHostsMember(t *testing.T) {
 	oneLiner := regexp.MustCompile(`(?m)^sudo .* ok-to-stop .*$`).FindString(string(manual))
 	m.takeLeadership()
 	m.expect("etcd-monitor ctl --local ok-to-stop --wait=1h", 1, "node-a is the leader", "--hand-over")
-	m.expect(strings.ReplaceAll(oneLiner, "sudo ", ""), 0, "transfers leadership", "Yes, node-a may be stopped")
+	m.expect(strings.ReplaceAll(oneLiner, "sudo ", ""), 0, "to transfer leadership", "Yes, node-a may be stopped")
 	m.expect(strings.ReplaceAll(oneLiner, "sudo ", ""), 0, "Yes, node-a may be stopped")
 
 	m.stop()

@@ -44,4 +44,6 @@ func TestLocalCommandsReachPeersWithPassword(t *testing.T) {
 	m.Run("systemctl stop etcd; rm -r " + dataDir + "/member")
 	m.expect(byFlag+" ok-to-stop", 3, "get no password", "no member is responding")
 	m.expect("etcd-monitor ctl --local get key --user=root:"+rootPassword, 2, "get no password")
+	m.expect("echo get key --user=root:"+rootPassword+" | etcd-monitor ctl --local batch || true", 0, "get no password")
+	m.expect("ETCDCTL_USER=root:"+rootPassword+" "+diagnose+" || true", 0, "get no password")
 }

@@ -1,7 +1,6 @@
-// Package snapshot takes backups of a cluster, tests them by restoring them, and prints the commands that
-// restore a cluster from a backup.
+// Package snapshot takes backups of a cluster, plans how to restore a cluster from one, and writes the data of a
+// restored member.
 //
-// The test restore uses etcdutl's own package, although that adds 2.2 MB to the binary. `etcdutl snapshot
-// status` does not detect damage, and a reimplementation would not prove that etcd's code can restore the
-// backup.
+// A backup is tested with the code that restores it. That is etcdutl's own package, although it adds 2.2 MB to the
+// binary: `etcdutl snapshot status` does not detect damage, and a reimplementation would have to follow etcd's formats.
 package snapshot

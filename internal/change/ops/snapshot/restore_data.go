@@ -38,6 +38,9 @@ type MemberData struct {
 
 	Member  step.Member
 	Cluster step.Restore
+
+	// Warn receives doubts about the requests. It may be nil if there are no requests.
+	Warn func(string)
 }
 
 // WriteMemberData creates the data directory dir, which must not exist. After an error, the caller must remove it.
@@ -63,9 +66,10 @@ func WriteMemberData(ctx context.Context, m MemberData, dir string) (err error) 
 		return err
 	}
 
-	// The requests may compare revisions, so they come before the revision is raised. That is why etcdutl cannot raise it.
+	// The requests may compare revisions, so they must be applied before it is raised. etcdutl's own bump would
+	// come too early.
 	restored := backend.NewDefaultBackend(logging.SilentZap(), filepath.Join(dir, "member", "snap", "db"))
-	if err = applyRequests(ctx, restored, m.From.Requests); err == nil {
+	if err = applyRequests(ctx, restored, m.From.Requests, m.Warn); err == nil {
 		err = raiseRevision(restored, m.Cluster)
 	}
 	return errors.Join(err, restored.Close())
@@ -87,7 +91,7 @@ func createEmptyDatabase(file string) error {
 }
 
 // applyRequests does what a member does with the committed entries of its log.
-func applyRequests(ctx context.Context, database backend.Backend, requests [][]byte) (err error) {
+func applyRequests(ctx context.Context, database backend.Backend, requests [][]byte, warn func(string)) (err error) {
 	if len(requests) == 0 { // Loading the keys takes long in a large database.
 		return nil
 	}
@@ -121,7 +125,12 @@ func applyRequests(ctx context.Context, database backend.Backend, requests [][]b
 		}
 
 		// The result is the client's answer. A request that fails here has failed in the cluster too, and changes nothing.
-		applier.Apply(&apply.InternalRaftRequestWrapper{InternalRaftRequest: &request}, membership.ApplyBoth)
+		// The exception is a transaction, of which older releases check fewer parts against the user's permissions.
+		result := applier.Apply(&apply.InternalRaftRequestWrapper{InternalRaftRequest: &request}, membership.ApplyBoth)
+		if request.Txn != nil && errors.Is(result.Err, auth.ErrPermissionDenied) {
+			warn(fmt.Sprintf("a transaction of the user %q in the log was not applied, because the user lacks a permission. "+
+				"An older etcd may have accepted it. Its keys: %q", request.GetHeader().GetUsername(), datadir.KeysOfRequest(encoded)))
+		}
 	}
 	return nil
 }

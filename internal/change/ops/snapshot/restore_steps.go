@@ -158,7 +158,8 @@ func (r Restore) startEntry() step.Entry {
 
 func (r Restore) lastEntry(expected step.Expected) step.Entry {
 	s := r.Site.Step(step.Verify)
-	s.Ctl, expected.Former = r.Ctl, r.Target.Witnesses()
+	s.Ctl = r.Ctl
+	expected.WasCompared, expected.Former = r.Target != nil, r.Target.Witnesses()
 	if r.Target.IsBystander() {
 		expected.Bystander = step.ID(r.Target.Members[0].ID)
 	}
