@@ -600,13 +600,6 @@ groups:
             resets(process_cpu_seconds_total[2h]) and on (cluster, job, instance) last_over_time(etcd_server_id[15m])
           , "was", "", "job"), "job", "", "cluster", ".+"))
 
-      # When each member last started.
-      - record: etcd_server:start_time_seconds
-        expr: >-
-          max by (cluster, job, via, instance) (label_replace(label_join(
-            last_over_time(process_start_time_seconds[15m]) and on (cluster, job, instance) last_over_time(etcd_server_id[15m])
-          , "was", "", "job"), "job", "", "cluster", ".+"))
-
       # Only a restart resets a process's CPU time. The start time cannot count restarts: it moves
       # whenever the host's clock is adjusted. Three rolling restarts, as for a new CA, are no crash
       # loop. Members can also crash in turn, and etcd does not tell a stop from a crash, so a fourth
@@ -625,8 +618,6 @@ groups:
             and on (cluster, job, via) count by (cluster, job, via) (group by (cluster, job, via, instance) (etcd_server:restarts:count2h)) >= 3
             # The members did not wait for each other.
             unless on (cluster, job, via) min_over_time(etcd_server:has_quorum[1h]) == 0
-            unless on (cluster, job, via) max by (cluster, job, via) (etcd_server:start_time_seconds)
-              - min by (cluster, job, via) (etcd_server:start_time_seconds) < 2
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")
         labels: {severity: warning, origin: native, kind: member_restarting, type: cluster_health}
         annotations:

@@ -743,8 +743,6 @@ spec:
               and on (cluster) count by (cluster) (group by (cluster, member) (resets(etcd_monitor_member_cpu_seconds_total[1h]))) >= 3
               # The members did not wait for each other.
               unless on (cluster) max by (cluster) (min_over_time(etcd_monitor_cluster_has_quorum[1h])) == 0
-              unless on (cluster) max by (cluster) (last_over_time(etcd_monitor_member_start_time_seconds[15m]))
-                - min by (cluster) (max by (cluster, member) (last_over_time(etcd_monitor_member_start_time_seconds[15m]))) < 2
             )
           labels: {severity: warning, origin: exporter, kind: member_restarting, type: cluster_health}
           annotations:

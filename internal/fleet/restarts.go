@@ -146,8 +146,6 @@ func (c *causeTracker) isRolling(h *restartHistory, now time.Time) bool {
 		minMembers = 3 // With fewer, each restart is an outage.
 		// turnsPeriod is longer than the hour, which may begin in the middle of a rolling restart.
 		turnsPeriod = 2 * time.Hour
-		// minStartSpread is in seconds. Members that started closer together than this did not wait for each other.
-		minStartSpread = 2
 	)
 
 	hasLostQuorum := now.Sub(c.quorumLostAt) <= time.Hour
@@ -155,18 +153,12 @@ func (c *causeTracker) isRolling(h *restartHistory, now time.Time) bool {
 		return false
 	}
 
-	var starts []float64
 	for _, other := range c.byMember {
 		if h.count(turnsPeriod, now) > other.restarts.count(turnsPeriod, now)+1 {
 			return false
 		}
-		if start, known := other.restarts.started.Get(); known {
-			starts = append(starts, start)
-		}
 	}
-
-	startedTogether := len(starts) > 1 && slices.Max(starts)-slices.Min(starts) < minStartSpread
-	return !startedTogether
+	return true
 }
 
 // count returns how often the member has restarted in the period that ends now. Either sign can miss a restart.

@@ -120,7 +120,7 @@ func TestRollingRestartsAreNoCrashLoop(t *testing.T) {
 		"a a a":                                   "a",
 		"a b c a a":                               "a",
 		"a b a b a b":                             "ab",
-		"abc abc abc":                             "abc",
+		"abc ! abc ! abc":                         "abc",
 		"a b c a ! b c a b c":                     "abc",
 		"a b c a b c a b c . . . . . . . . . . . . . . . b b b": "b",
 	} {

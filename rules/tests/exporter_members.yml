@@ -228,11 +228,8 @@ tests:
     input_series:
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="rolling",instance="a:8080",job="etcd-monitor"}', values: '1x80'}
       - {series: 'etcd_monitor_member_cpu_seconds_total{cluster="rolling",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1+1x4 1+1x9 1+1x9 1+1x55'}
-      - {series: 'etcd_monitor_member_start_time_seconds{cluster="rolling",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0x4 300x9 900x9 1500x55'}
       - {series: 'etcd_monitor_member_cpu_seconds_total{cluster="rolling",member="m2",instance="a:8080",job="etcd-monitor"}', values: '1+1x6 1+1x9 1+1x9 1+1x53'}
-      - {series: 'etcd_monitor_member_start_time_seconds{cluster="rolling",member="m2",instance="a:8080",job="etcd-monitor"}', values: '0x6 420x9 1020x9 1620x53'}
       - {series: 'etcd_monitor_member_cpu_seconds_total{cluster="rolling",member="m3",instance="a:8080",job="etcd-monitor"}', values: '1+1x8 1+1x9 1+1x9 1+1x51'}
-      - {series: 'etcd_monitor_member_start_time_seconds{cluster="rolling",member="m3",instance="a:8080",job="etcd-monitor"}', values: '0x8 540x9 1140x9 1740x51'}
       - {series: 'etcd_monitor_member_cpu_seconds_total{cluster="reordered",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1+1x19 1+1x19 1+1x29 1+1x10'}
       - {series: 'etcd_monitor_member_cpu_seconds_total{cluster="reordered",member="m2",instance="a:8080",job="etcd-monitor"}', values: '1+1x4 1+1x36 1+1x31 1+1x6'}
       - {series: 'etcd_monitor_member_cpu_seconds_total{cluster="reordered",member="m3",instance="a:8080",job="etcd-monitor"}', values: '1+1x6 1+1x36 1+1x27 1+1x8'}
@@ -242,12 +239,6 @@ tests:
       - {series: 'etcd_monitor_member_cpu_seconds_total{cluster="ahead",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1+1x4 1+1x9 1+1x9 1+1x55'}
       - {series: 'etcd_monitor_member_cpu_seconds_total{cluster="ahead",member="m2",instance="a:8080",job="etcd-monitor"}', values: '1+1x6 1+1x9 1+1x63'}
       - {series: 'etcd_monitor_member_cpu_seconds_total{cluster="ahead",member="m3",instance="a:8080",job="etcd-monitor"}', values: '1+1x8 1+1x71'}
-      - {series: 'etcd_monitor_member_cpu_seconds_total{cluster="together",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1+1x4 1+1x9 1+1x9 1+1x55'}
-      - {series: 'etcd_monitor_member_start_time_seconds{cluster="together",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0x4 300x9 900x9 1500x55'}
-      - {series: 'etcd_monitor_member_cpu_seconds_total{cluster="together",member="m2",instance="a:8080",job="etcd-monitor"}', values: '1+1x4 1+1x9 1+1x9 1+1x55'}
-      - {series: 'etcd_monitor_member_start_time_seconds{cluster="together",member="m2",instance="a:8080",job="etcd-monitor"}', values: '0x4 300x9 900x9 1500x55'}
-      - {series: 'etcd_monitor_member_cpu_seconds_total{cluster="together",member="m3",instance="a:8080",job="etcd-monitor"}', values: '1+1x4 1+1x9 1+1x9 1+1x55'}
-      - {series: 'etcd_monitor_member_start_time_seconds{cluster="together",member="m3",instance="a:8080",job="etcd-monitor"}', values: '0x4 300x9 900x9 1500x55'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="outage",instance="a:8080",job="etcd-monitor"}', values: '1x15 0 1x63'}
       - {series: 'etcd_monitor_member_cpu_seconds_total{cluster="outage",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1+1x4 1+1x9 1+1x9 1+1x55'}
       - {series: 'etcd_monitor_member_cpu_seconds_total{cluster="outage",member="m2",instance="a:8080",job="etcd-monitor"}', values: '1+1x6 1+1x9 1+1x9 1+1x53'}
@@ -259,14 +250,12 @@ tests:
         expr: count by (cluster) (ALERTS{alertname="EtcdMemberRestarting"})
         exp_samples:
           - {value: 1, labels: '{cluster="ahead"}'}
-          - {value: 3, labels: '{cluster="together"}'}
           - {value: 1, labels: '{cluster="outage"}'}
           - {value: 1, labels: '{cluster="pair"}'}
       - eval_time: 80m
         expr: count by (cluster) (count_over_time(ALERTS{alertname="EtcdMemberRestarting"}[80m]))
         exp_samples:
           - {value: 1, labels: '{cluster="ahead"}'}
-          - {value: 3, labels: '{cluster="together"}'}
           - {value: 3, labels: '{cluster="outage"}'}
           - {value: 2, labels: '{cluster="pair"}'}
           - {value: 1, labels: '{cluster="fourth"}'}

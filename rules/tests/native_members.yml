@@ -280,15 +280,12 @@ tests:
     input_series:
       - {series: 'process_cpu_seconds_total{instance="rolling-1",job="rolling"}', values: '1+1x4 1+1x9 1+1x9 1+1x55'}
       - {series: 'etcd_server_id{instance="rolling-1",job="rolling",server_id="1"}', values: '1x80'}
-      - {series: 'process_start_time_seconds{instance="rolling-1",job="rolling"}', values: '0x4 300x9 900x9 1500x55'}
       - {series: 'etcd_server_has_leader{instance="rolling-1",job="rolling"}', values: '1x80'}
       - {series: 'process_cpu_seconds_total{instance="rolling-2",job="rolling"}', values: '1+1x6 1+1x9 1+1x9 1+1x53'}
       - {series: 'etcd_server_id{instance="rolling-2",job="rolling",server_id="2"}', values: '1x80'}
-      - {series: 'process_start_time_seconds{instance="rolling-2",job="rolling"}', values: '0x6 420x9 1020x9 1620x53'}
       - {series: 'etcd_server_has_leader{instance="rolling-2",job="rolling"}', values: '1x80'}
       - {series: 'process_cpu_seconds_total{instance="rolling-3",job="rolling"}', values: '1+1x8 1+1x9 1+1x9 1+1x51'}
       - {series: 'etcd_server_id{instance="rolling-3",job="rolling",server_id="3"}', values: '1x80'}
-      - {series: 'process_start_time_seconds{instance="rolling-3",job="rolling"}', values: '0x8 540x9 1140x9 1740x51'}
       - {series: 'etcd_server_has_leader{instance="rolling-3",job="rolling"}', values: '1x80'}
       - {series: 'process_cpu_seconds_total{cluster="reordered",instance="reordered-1",job="etcd"}', values: '1+1x19 1+1x19 1+1x29 1+1x10'}
       - {series: 'etcd_server_id{cluster="reordered",instance="reordered-1",job="etcd",server_id="1"}', values: '1x80'}
@@ -308,15 +305,6 @@ tests:
       - {series: 'etcd_server_id{cluster="ahead",instance="ahead-2",job="etcd",server_id="2"}', values: '1x80'}
       - {series: 'process_cpu_seconds_total{cluster="ahead",instance="ahead-3",job="etcd"}', values: '1+1x8 1+1x71'}
       - {series: 'etcd_server_id{cluster="ahead",instance="ahead-3",job="etcd",server_id="3"}', values: '1x80'}
-      - {series: 'process_cpu_seconds_total{instance="together-1",job="together"}', values: '1+1x4 1+1x9 1+1x9 1+1x55'}
-      - {series: 'etcd_server_id{instance="together-1",job="together",server_id="1"}', values: '1x80'}
-      - {series: 'process_start_time_seconds{instance="together-1",job="together"}', values: '0x4 300x9 900x9 1500x55'}
-      - {series: 'process_cpu_seconds_total{instance="together-2",job="together"}', values: '1+1x4 1+1x9 1+1x9 1+1x55'}
-      - {series: 'etcd_server_id{instance="together-2",job="together",server_id="2"}', values: '1x80'}
-      - {series: 'process_start_time_seconds{instance="together-2",job="together"}', values: '0x4 300x9 900x9 1500x55'}
-      - {series: 'process_cpu_seconds_total{instance="together-3",job="together"}', values: '1+1x4 1+1x9 1+1x9 1+1x55'}
-      - {series: 'etcd_server_id{instance="together-3",job="together",server_id="3"}', values: '1x80'}
-      - {series: 'process_start_time_seconds{instance="together-3",job="together"}', values: '0x4 300x9 900x9 1500x55'}
       - {series: 'process_cpu_seconds_total{cluster="outage",instance="outage-1",job="etcd"}', values: '1+1x4 1+1x9 1+1x9 1+1x55'}
       - {series: 'etcd_server_id{cluster="outage",instance="outage-1",job="etcd",server_id="1"}', values: '1x80'}
       - {series: 'etcd_server_has_leader{cluster="outage",instance="outage-1",job="etcd"}', values: '1x15 0 1x63'}
@@ -335,14 +323,12 @@ tests:
         expr: count by (cluster) (ALERTS{alertname="EtcdServerRestarting"})
         exp_samples:
           - {value: 1, labels: '{cluster="ahead"}'}
-          - {value: 3, labels: '{cluster="together"}'}
           - {value: 1, labels: '{cluster="outage"}'}
           - {value: 1, labels: '{cluster="pair"}'}
       - eval_time: 80m
         expr: count by (cluster) (count_over_time(ALERTS{alertname="EtcdServerRestarting"}[80m]))
         exp_samples:
           - {value: 1, labels: '{cluster="ahead"}'}
-          - {value: 3, labels: '{cluster="together"}'}
           - {value: 3, labels: '{cluster="outage"}'}
           - {value: 2, labels: '{cluster="pair"}'}
           - {value: 1, labels: '{cluster="fourth"}'}

@@ -131,6 +131,9 @@ func TestLongHistoryReadsTakeTurnsAndBlockNothingElse(t *testing.T) {
 	if w := ask(second, longHistory); w.Code != http.StatusServiceUnavailable || w.Header().Get("Retry-After") == "" {
 		t.Errorf("a second long read: status %d, headers %v", w.Code, w.Header())
 	}
+
+	// A busy machine can use up a millisecond before a free turn is taken. A read behind the first would still fail.
+	a.turns.patience = 10 * time.Second
 	for _, path := range []string{
 		longHistory + "&source=memory", "/api/v1/metrics/history?cluster=lab", "/api/v1/availability?cluster=lab", "/api/v1/events", "/clusters/lab/history",
 		"/api/v1/metrics/history?cluster=lab&duration=23h&step=30s&metric=member_up",

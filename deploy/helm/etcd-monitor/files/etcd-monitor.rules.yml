@@ -596,8 +596,6 @@ groups:
             and on («cluster:»«keep:, LABEL») count by («cluster:»«keep:, LABEL») (group by («cluster:», member«keep:, LABEL») (resets(etcd_monitor_member_cpu_seconds_total[1h]))) >= 3
             # The members did not wait for each other.
             unless on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (min_over_time(etcd_monitor_cluster_has_quorum[1h])) == 0
-            unless on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_member_start_time_seconds[15m]))
-              - min by («cluster:»«keep:, LABEL») (max by («cluster:», member«keep:, LABEL») (last_over_time(etcd_monitor_member_start_time_seconds[15m]))) < 2
           )
         labels: {severity: warning, origin: exporter, kind: member_restarting, type: cluster_health}
         annotations:

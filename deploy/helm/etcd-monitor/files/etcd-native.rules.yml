@@ -420,11 +420,6 @@ groups:
           max by («cluster:», job, via, instance«keep:, LABEL») (label_replace(label_join(
             resets(process_cpu_seconds_total«selector:{SELECTOR}»[2h]) and on («cluster:», job, instance«keep:, LABEL») last_over_time(etcd_server_id«selector:{SELECTOR}»[15m])
           , "was", "", "job"), "job", "", "«cluster:»", ".+"))
-      - record: etcd_server:start_time_seconds
-        expr: |-
-          max by («cluster:», job, via, instance«keep:, LABEL») (label_replace(label_join(
-            last_over_time(process_start_time_seconds«selector:{SELECTOR}»[15m]) and on («cluster:», job, instance«keep:, LABEL») last_over_time(etcd_server_id«selector:{SELECTOR}»[15m])
-          , "was", "", "job"), "job", "", "«cluster:»", ".+"))
       - alert: EtcdServerRestarting
         expr: |-
           max by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
@@ -439,8 +434,6 @@ groups:
             and on («cluster:», job, via«keep:, LABEL») count by («cluster:», job, via«keep:, LABEL») (group by («cluster:», job, via, instance«keep:, LABEL») (etcd_server:restarts:count2h)) >= 3
             # The members did not wait for each other.
             unless on («cluster:», job, via«keep:, LABEL») min_over_time(etcd_server:has_quorum[1h]) == 0
-            unless on («cluster:», job, via«keep:, LABEL») max by («cluster:», job, via«keep:, LABEL») (etcd_server:start_time_seconds)
-              - min by («cluster:», job, via«keep:, LABEL») (etcd_server:start_time_seconds) < 2
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")
         labels: {severity: warning, origin: native, kind: member_restarting, type: cluster_health}
         annotations:
