@@ -57,7 +57,7 @@ func TestMishapOfEmptyInputChangesNothing(t *testing.T) {
 		{line: `ctl --endpoints="" undelete /mode --yes`, code: 2, want: noEndpoint},
 		{line: `ctl --endpoints="" unlock --yes`, code: 2, want: noEndpoint},
 		{line: `ctl --endpoints="" batch batch.txt`, code: 2, want: noEndpoint},
-		{line: `ctl batch empty.txt`, code: 1, want: noEndpoint},
+		{line: `ctl batch empty.txt`, code: 2, want: noEndpoint},
 		{line: `ctl --endpoints="" put /mode green`, code: 2, want: "endpoint"},
 		{line: `ctl raw del /mode --endpoints ""`, code: 2, want: "endpoint"},
 		{line: `benchmark write --ops=1 --endpoints=""`, code: 2, want: noEndpoint},
@@ -87,7 +87,7 @@ func TestMishapOfEmptyInputChangesNothing(t *testing.T) {
 		{line: `ctl --discovery-srv="" del`, code: 2, want: noDomain},
 		{line: `ctl del -d ""`, code: 2, want: noDomain},
 		{line: `ctl cas /mode blue green --discovery-srv ""`, code: 2, want: noDomain},
-		{line: `ctl batch domain.txt`, code: 1, want: noDomain},
+		{line: `ctl batch domain.txt`, code: 2, want: noDomain},
 
 		// Another flag names the cluster, or the command needs none.
 		{line: `ctl --config.file=one.yml --cluster="" get /mode`, want: "blue"},

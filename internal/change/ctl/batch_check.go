@@ -50,6 +50,10 @@ func checkLine(args []string) error {
 
 // checkEtcdctlLine is [checkLine] for a command that is passed to etcdctl.
 func checkEtcdctlLine(args []string) error {
+	if err := new(target).checkEtcdctlTarget(args); err != nil {
+		return err
+	}
+
 	etcdctlRoot.InitDefaultHelpCmd()
 	cmd, rest, err := etcdctlRoot.Find(args)
 	if err != nil {

@@ -110,7 +110,7 @@ func TestRestoreStepsCountKeysOfConfiguredCluster(t *testing.T) {
 	}
 
 	code, _, errs := runArgs(t, "--endpoints=ftp://a:1", "snapshot", "restore", filepath.Join(dir, "a.db"))
-	if code != cli.ExitOK || !strings.Contains(errs, "the last step ignores") || !strings.Contains(errs, "ftp") {
+	if code != cli.ExitOK || !strings.Contains(errs, "the plan ignores") || !strings.Contains(errs, "ftp") {
 		t.Errorf("a mistake in the endpoints gives exit code %d and no reason: %s", code, errs)
 	}
 }
