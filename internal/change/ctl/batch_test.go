@@ -22,6 +22,7 @@ import (
 	"github.com/spf13/pflag"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials/insecure"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
@@ -318,7 +319,11 @@ func TestBatchRefusesExcessiveSizes(t *testing.T) {
 
 func TestLoginMovesRequestsToItsOwnConnection(t *testing.T) {
 	intercept := reuseConnection()
-	for _, own := range []*grpc.ClientConn{{}, {}} {
+	for range 2 {
+		own, err := grpc.NewClient("passthrough:///127.0.0.1:1", grpc.WithTransportCredentials(insecure.NewCredentials()))
+		etcdtest.OK(t, err)
+		t.Cleanup(func() { _ = own.Close() })
+
 		for _, method := range []string{pb.Auth_Authenticate_FullMethodName, pb.KV_Put_FullMethodName} {
 			etcdtest.OK(t, intercept(t.Context(), method, nil, nil, own,
 				func(_ context.Context, _ string, _, _ any, used *grpc.ClientConn, _ ...grpc.CallOption) error {

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/connectivity"
 )
 
 // etcdctlRoot is etcdctl's tree of commands. It is not exported, and a tree of our own would have to declare
@@ -78,6 +79,13 @@ func reuseConnection() grpc.UnaryClientInterceptor {
 		if logsIn || time.Since(opened) > maxAge {
 			shared, opened = own, time.Now()
 		}
-		return invoke(ctx, method, req, reply, shared, o...)
+		if err := invoke(ctx, method, req, reply, shared, o...); err != nil {
+			return err
+		}
+
+		// gRPC sends the first request before it logs that the connection is ready, and the next command of etcdctl
+		// replaces that logger without a lock.
+		shared.WaitForStateChange(ctx, connectivity.Connecting)
+		return nil
 	}
 }
