@@ -68,7 +68,7 @@ groups:
       - record: etcd_server:restarts:count2h
         expr: >-
           max by (cluster, job, via, instance) (label_replace(label_join(
-            resets(process_cpu_seconds_total[2h]) and on (cluster, job, instance) last_over_time(etcd_server_id[15m])
+            resets(process_cpu_seconds_total[2h]) and on (cluster, job, instance) last_over_time(etcd_server_id[1h])
           , "was", "", "job"), "job", "", "cluster", ".+"))
 
       # Only a restart resets a process's CPU time. The start time cannot count restarts: it moves

@@ -418,7 +418,7 @@ groups:
       - record: etcd_server:restarts:count2h
         expr: |-
           max by («cluster:», job, via, instance«keep:, LABEL») (label_replace(label_join(
-            resets(process_cpu_seconds_total«selector:{SELECTOR}»[2h]) and on («cluster:», job, instance«keep:, LABEL») last_over_time(etcd_server_id«selector:{SELECTOR}»[15m])
+            resets(process_cpu_seconds_total«selector:{SELECTOR}»[2h]) and on («cluster:», job, instance«keep:, LABEL») last_over_time(etcd_server_id«selector:{SELECTOR}»[1h])
           , "was", "", "job"), "job", "", "«cluster:»", ".+"))
       - alert: EtcdServerRestarting
         expr: |-
