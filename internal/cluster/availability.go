@@ -33,6 +33,30 @@ type Period struct {
 	From   time.Time    `json:"from"`
 	To     time.Time    `json:"to"`
 	Status Availability `json:"status"`
+
+	// First and Last are the earliest and the latest leadership that was confirmed within the period, if any.
+	// If the leadership after a gap equals the one before it, there was no election in between.
+	First Leadership `json:"first,omitzero"`
+	Last  Leadership `json:"last,omitzero"`
+}
+
+// Leadership says which member led which cluster in which term. The zero value means that this is unknown.
+// The IDs are stored as strings, because tools that filter an export would round such large numbers.
+type Leadership struct {
+	Cluster ID     `json:"cluster,string"`
+	Leader  ID     `json:"leader,string"`
+	Term    uint64 `json:"term"`
+
+	// NotStored is true for a period that was stored before periods had a leadership.
+	NotStored bool `json:"-"`
+}
+
+// leadership returns the leadership that the round has confirmed, or the zero value.
+func (v *Verdict) leadership() Leadership {
+	if v.Leader.Leader == 0 {
+		return Leadership{}
+	}
+	return Leadership{Cluster: v.MainCluster, Leader: v.Leader.Leader, Term: v.Leader.Term}
 }
 
 // Availability returns what the round shows.
@@ -42,7 +66,7 @@ func (v *Verdict) Availability() Availability {
 		return v.availabilityWithQuorum()
 	case IsFalse(v.HasQuorum), v.QuorumUnknown == UnknownAuth && v.leaderless:
 		return NoQuorum
-	case v.QuorumUnknown == UnknownNoAnswer && !v.Up:
+	case v.QuorumUnknown == UnknownNoAnswer && !v.Up, v.lockedOutByExpiry:
 		return Unreachable
 	}
 	return Unobserved
@@ -60,6 +84,17 @@ func (v *Verdict) noteSignsOfQuorum(answers []Answer) {
 	}
 	reportsNone := reportsLeader(false) || slices.ContainsFunc(answers, func(a Answer) bool { return a.Leaderless })
 	v.leaderless = reportsNone && !reportsLeader(true) && !v.refusesRead
+}
+
+// isLockedOutByExpiry reports whether a server's certificate has expired, and no other member serves a read either.
+// Every client that connects is then locked out. A failure that may be our own fault rules this out, because that
+// member may serve other clients.
+func isLockedOutByExpiry(answers []Answer) bool {
+	hasExpired := func(a Answer) bool { return a.StatusFailure != nil && a.StatusFailure.Reason == ReasonTLSExpired }
+	mayServeOthers := func(a Answer) bool {
+		return !hasExpired(a) && !a.Read.SuggestsQuorumLoss() && a.Read.Outcome != ReadNotApplicable
+	}
+	return slices.ContainsFunc(answers, hasExpired) && !slices.ContainsFunc(answers, mayServeOthers)
 }
 
 // availabilityWithQuorum needs the alarms. They are part of Status, which some releases show only to root.

@@ -38,6 +38,7 @@ func Judge(o Observation) Verdict {
 	assignLabels(v.Members, r.names)
 	v.determineLeader(o, main)
 	v.noteSignsOfQuorum(o.Answers)
+	v.lockedOutByExpiry = isLockedOutByExpiry(o.Answers)
 	v.detectPartitions(r)
 	v.computeLags()
 	v.collectAlarms(o.Answers)
@@ -75,6 +76,7 @@ func memberOf(e rosterEntry) Member {
 		Up:        e.up(),
 		Status:    e.best.Status,
 		Failure:   e.best.StatusFailure,
+		StatusAt:  e.best.StatusAt,
 		Read:      e.best.Read,
 
 		presumption: e.best.presumption,
@@ -294,7 +296,7 @@ func (v *Verdict) collectFailures(o Observation, r roster) {
 		if a.StatusFailure == nil {
 			continue
 		}
-		f := EndpointFailure{Endpoint: a.Endpoint, Failure: *a.StatusFailure}
+		f := EndpointFailure{Endpoint: a.Endpoint, Failure: *a.StatusFailure, At: a.StatusAt}
 		if j, ok := r.entryOfAnswer[i]; ok {
 			f.Member = v.Members[j].Label
 		}

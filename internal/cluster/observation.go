@@ -66,6 +66,9 @@ type Answer struct {
 
 	Status        *Status
 	StatusFailure *Failure
+	// StatusAt is a time at which Status or StatusFailure certainly held: when the result arrived, or when the request
+	// was sent if it timed out. It is zero if this round has sent no request.
+	StatusAt time.Time
 	// Alive is true if Status is overdue but the member has responded to another request, so it is
 	// slow rather than down.
 	Alive bool

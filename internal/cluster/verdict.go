@@ -25,6 +25,8 @@ type Verdict struct {
 	Leader Claim
 	Term   Opt[uint64] // the highest term that a confirmed member reports
 
+	lockedOutByExpiry bool // see isLockedOutByExpiry
+
 	Voters, VotersUp, VotersConfirmed Opt[int]
 	Learners, Unstarted               Opt[int]
 	QuorumSize, FailureTolerance      Opt[int]
@@ -99,8 +101,9 @@ type Member struct {
 
 	Status *Status // nil if the member did not return its status
 	// Failure is the error from the Status RPC. It is nil if the RPC succeeded or was not sent.
-	Failure *Failure
-	Read    Read
+	Failure  *Failure
+	StatusAt time.Time // see Answer.StatusAt
+	Read     Read
 	// Lag is the highest raft index in the cluster minus this member's applied index.
 	Lag         Opt[uint64]
 	Permissions []Permission
@@ -121,6 +124,7 @@ type EndpointFailure struct {
 	Member   string
 	Endpoint string
 	Failure  Failure
+	At       time.Time // see Answer.StatusAt
 }
 
 // DBSize returns the bytes that the member's database has allocated. It is unknown if the

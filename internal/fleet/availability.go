@@ -3,6 +3,7 @@ package fleet
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -22,6 +23,8 @@ const (
 	minLookInterval = time.Second
 	// outagePause is the time between such rounds during an outage.
 	outagePause = time.Second
+	// lastRoundTimeout is how long a process that is stopping waits for its last round.
+	lastRoundTimeout = 500 * time.Millisecond
 )
 
 // availabilityTracker keeps a cluster's timeline.
@@ -66,29 +69,87 @@ func (a *availabilityTracker) state() (current cluster.Period, lastProbe time.Ti
 	return a.timeline.Current(), a.lastProbe
 }
 
-// recordAvailability adds a round to the timeline, and stores the result. It returns the turns of the quorum, and the
-// period that the round has begun, if any. The caller must hold recordMu.
-func (m *monitor) recordAvailability(v *cluster.Verdict) (turns []cluster.Turn, begun cluster.Period) {
+// expectRead takes note that a probe is on its way to a member.
+func (a *availabilityTracker) expectRead(sent time.Time) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.timeline.Expect(sent)
+}
+
+// recordAvailability adds a round to the timeline, and stores the result. The caller must hold recordMu.
+func (m *monitor) recordAvailability(v *cluster.Verdict) cluster.Progress {
 	a := &m.availability
 	before, _ := a.state()
 	wasWatching := m.wasWatching(before.To, v.Moment())
 
 	a.mu.Lock()
-	changed, turns := a.timeline.Record(v, wasWatching)
+	progress := a.timeline.Record(v, wasWatching)
 	a.mu.Unlock()
 
-	for _, p := range changed {
-		if p.Status != before.Status {
-			begun = p
-		}
-		if m.opts.Keeper == nil || !p.To.After(p.From) {
-			continue
-		}
-		if r, err := store.PeriodRecord(fmt.Sprint(a.id, "-", p.From.UnixNano()), m.name, p); err == nil { // cannot fail
-			m.opts.Keeper.Keep(r)
+	for _, p := range progress.Changed {
+		m.keepPeriod(p)
+	}
+	return progress
+}
+
+// keepPeriod stores a period, or its new end. The caller must hold recordMu.
+func (m *monitor) keepPeriod(p cluster.Period) {
+	if m.opts.Keeper == nil || !p.To.After(p.From) {
+		return
+	}
+	if r, err := store.PeriodRecord(fmt.Sprint(m.availability.id, "-", p.From.UnixNano()), m.name, p); err == nil { // cannot fail
+		m.opts.Keeper.Keep(r)
+	}
+}
+
+// finishRecord stores what has happened since the last round. It is called when the process stops.
+func (m *monitor) finishRecord(ctx context.Context) {
+	r := m.observeRound(ctx)
+
+	m.recordMu.Lock()
+	defer m.recordMu.Unlock()
+
+	// The members that have not responded yet had too little time, so this round can only confirm the quorum.
+	if ctx.Err() != nil && cluster.IsTrue(r.Verdict.HasQuorum) {
+		m.recordUnfinished(withoutSilentMembers(r))
+	}
+	m.publishHeld(false, false)
+
+	a, now := &m.availability, time.Now()
+	if current, _ := a.state(); m.wasWatching(current.To, now) {
+		a.mu.Lock()
+		last := a.timeline.Finish(now)
+		a.mu.Unlock()
+		m.keepPeriod(last)
+	}
+}
+
+// withoutSilentMembers returns a round that was cut short, with the members whose status is still due as unknown.
+func withoutSilentMembers(r observe.Round) observe.Round {
+	v := &r.Verdict
+	v.Members = slices.Clone(v.Members)
+	for m := range v.EachMember {
+		if isBlocked(m) {
+			m.Up, m.Failure = cluster.Opt[bool]{}, nil
 		}
 	}
-	return turns, begun
+	v.Failed = slices.DeleteFunc(slices.Clone(v.Failed), func(f cluster.EndpointFailure) bool { return f.Failure.Unanswered() })
+	return r
+}
+
+// recordUnfinished adds a round that is still running to the timeline and the journal. The caller must hold recordMu.
+func (m *monitor) recordUnfinished(r observe.Round) {
+	if !m.recall.covers(r.Start) {
+		return
+	}
+
+	// A member that has failed since it returned its status looks cut off, until the round asks it once more.
+	v := r.Verdict
+	v.Members = slices.Clone(v.Members)
+	for member := range v.EachMember {
+		member.Partition = cluster.Opt[bool]{}
+	}
+	m.addToJournal(queuedRound{verdict: v, answers: r.Answers, progress: m.recordAvailability(&v), unfinished: true})
 }
 
 // wasWatching reports whether an outage between two rounds would have been noticed. That is not so if this process
@@ -141,27 +202,26 @@ func (m *monitor) look(ctx context.Context) {
 		defer time.AfterFunc(lookDuration, cancel).Stop()
 	}
 
-	v := m.observe(lookCtx)
-	if ctx.Err() != nil || lookCtx.Err() == nil || v.Availability() != cluster.NoQuorum {
+	r := m.observeRound(lookCtx)
+	if ctx.Err() != nil || lookCtx.Err() == nil || r.Verdict.Availability() != cluster.NoQuorum {
 		return
 	}
 
 	m.recordMu.Lock()
 	defer m.recordMu.Unlock()
-	turns, _ := m.recordAvailability(&v)
-	m.publish(transition{after: v, turns: turns}.quorumEvents()...)
+	m.recordUnfinished(r)
 }
 
 // Periods returns what this process has seen of a cluster's availability, oldest first. They end with the last round,
-// unless the next is overdue. The only error is ErrUnknownCluster.
+// or with a gap if the next is overdue or there has been none. The only error is ErrUnknownCluster.
 func (f *Fleet) Periods(name string) ([]cluster.Period, error) {
 	return withMonitor(f, name, func(m *monitor) []cluster.Period {
 		m.availability.mu.Lock()
 		periods, end := m.availability.timeline.Periods(), m.availability.timeline.Current().To
 		m.availability.mu.Unlock()
 
-		if now := time.Now(); len(periods) > 0 && !m.wasWatching(end, now) {
-			periods = append(periods, cluster.Period{From: end, To: now, Status: cluster.Unobserved})
+		if now := time.Now(); !m.wasWatching(end, now) {
+			periods = append(periods, cluster.Period{From: now, To: now, Status: cluster.Unobserved})
 		}
 		return periods
 	})

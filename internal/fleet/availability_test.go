@@ -162,7 +162,8 @@ func (s *scheduleRig) checkOutage(a *accident, truth cluster.Period) {
 	for kind, at := range map[store.EventType]time.Time{a.first: outages[0].From, a.last: outages[0].To} {
 		agrees := func(e store.Event) bool {
 			awaitsElection := kind == store.ClusterReachable && e.Time.Before(at) && !e.Time.Before(truth.To)
-			return e.Type == kind && (e.Time.Equal(at) || awaitsElection)
+			followsLastFailure := kind == a.first && e.Time.After(at) && e.Time.Sub(at) < 2*time.Second
+			return e.Type == kind && (e.Time.Equal(at) || awaitsElection || followsLastFailure)
 		}
 		if !slices.ContainsFunc(events, agrees) {
 			s.t.Errorf("%s: no event %s at %v in %v", a.name, kind, at, events)
@@ -181,7 +182,7 @@ func TestMemberEventsAreDatedWhenTheyHappened(t *testing.T) {
 		s := newScheduleRig(t, 3, false)
 		for _, a := range accidents[:2] {
 			for kind, change := range []func(*fake.Cluster){a.begin, a.end} {
-				at := time.Now()
+				at := time.Now().Add(-simulated.RoundTrip) // A request may be on its way.
 				change(s.members)
 				time.Sleep(20 * time.Second)
 

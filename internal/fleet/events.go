@@ -17,6 +17,10 @@ type event struct {
 	store.Event
 	logMessage string // must be a constant string
 	attrs      []slog.Attr
+
+	memberID cluster.ID // the member whose state the event changes, or the new leader; otherwise 0
+	// details are listed right after the event, and with its time.
+	details []event
 }
 
 // eventTypes has the severity and the log message of each type of event.
@@ -24,35 +28,37 @@ var eventTypes = map[store.EventType]struct {
 	severity   store.Severity
 	logMessage string
 }{
-	store.ClusterConnected:   {store.Info, "connected"},
-	store.ClusterUnreachable: {store.Critical, "cluster is not responding"},
-	store.ClusterReachable:   {store.Info, "cluster is responding again"},
-	store.QuorumLost:         {store.Critical, "quorum lost"},
-	store.QuorumRestored:     {store.Info, "quorum restored"},
-	store.ClusterReplaced:    {store.Warning, "cluster ID changed"},
-	store.RevisionWentBack:   {store.Critical, "revision went back"},
-	store.MemberDataDiffers:  {store.Critical, "member data has diverged"},
-	store.LeaderChanged:      {store.Info, "leader changed"},
-	store.SplitBrainDetected: {store.Critical, "split brain"},
-	store.SplitBrainCleared:  {store.Info, "split brain resolved"},
-	store.PartitionDetected:  {store.Warning, "member appears to be cut off from its peers"},
-	store.PartitionHealed:    {store.Info, "member is no longer cut off"},
-	store.MemberAdded:        {store.Info, "member added"},
-	store.MemberRemoved:      {store.Info, "member removed"},
-	store.MemberPromoted:     {store.Info, "member promoted"},
-	store.MemberStarted:      {store.Info, "member started"},
-	store.MemberDown:         {store.Warning, "member is down"},
-	store.MemberUp:           {store.Info, "member is up again"},
-	store.MemberStalled:      {store.Warning, "member stalled"},
-	store.VersionChanged:     {store.Info, "version changed"},
-	store.AlarmRaised:        {store.Critical, "alarm raised"},
-	store.AlarmCleared:       {store.Info, "alarm cleared"},
-	store.EndpointFailed:     {store.Warning, "endpoint status request failed"},
-	store.EndpointAnswers:    {store.Info, "endpoint is returning its status again"},
-	store.EndpointsFound:     {store.Info, "endpoints found"},
-	store.KeysChanged:        {store.Info, "keys changed"},
-	store.KeysFell:           {store.Warning, "number of keys dropped"},
-	store.EndpointsNotFound:  {store.Warning, "endpoints not found"},
+	store.ClusterConnected:    {store.Info, "connected"},
+	store.ClusterUnreachable:  {store.Critical, "cluster is not responding"},
+	store.ClusterReachable:    {store.Info, "cluster is responding again"},
+	store.QuorumLost:          {store.Critical, "quorum lost"},
+	store.QuorumRestored:      {store.Info, "quorum restored"},
+	store.ClusterReplaced:     {store.Warning, "cluster ID changed"},
+	store.RevisionWentBack:    {store.Critical, "revision went back"},
+	store.MemberDataDiffers:   {store.Critical, "member data has diverged"},
+	store.LeaderChanged:       {store.Info, "leader changed"},
+	store.SplitBrainDetected:  {store.Critical, "split brain"},
+	store.SplitBrainCleared:   {store.Info, "split brain resolved"},
+	store.PartitionDetected:   {store.Warning, "member appears to be cut off from its peers"},
+	store.PartitionHealed:     {store.Info, "member is no longer cut off"},
+	store.MemberAdded:         {store.Info, "member added"},
+	store.MemberRemoved:       {store.Info, "member removed"},
+	store.MemberPromoted:      {store.Info, "member promoted"},
+	store.MemberStarted:       {store.Info, "member started"},
+	store.MemberDown:          {store.Warning, "member is down"},
+	store.MemberUp:            {store.Info, "member is up again"},
+	store.MemberStalled:       {store.Warning, "member stalled"},
+	store.MemberDefragmenting: {store.Info, "member is being defragmented"},
+	store.MemberDefragmented:  {store.Info, "member was defragmented"},
+	store.VersionChanged:      {store.Info, "version changed"},
+	store.AlarmRaised:         {store.Critical, "alarm raised"},
+	store.AlarmCleared:        {store.Info, "alarm cleared"},
+	store.EndpointFailed:      {store.Warning, "endpoint status request failed"},
+	store.EndpointAnswers:     {store.Info, "endpoint is returning its status again"},
+	store.EndpointsFound:      {store.Info, "endpoints found"},
+	store.KeysChanged:         {store.Info, "keys changed"},
+	store.KeysFell:            {store.Warning, "number of keys dropped"},
+	store.EndpointsNotFound:   {store.Warning, "endpoints not found"},
 }
 
 // newEvent returns an event about member, or about the whole cluster if member is
@@ -93,15 +99,18 @@ func (m *monitor) publish(events ...event) {
 // transition pairs a round with the previous state, so that the changes can be turned into events.
 type transition struct {
 	// before is the previous round's verdict. Its Start is zero if this is the first round.
-	before    cluster.Verdict
-	lastState lastState        // from earlier rounds
-	after     cluster.Verdict  // this round
-	answers   []cluster.Answer // this round's raw responses
-	changes   []cluster.Change // counted by cluster.Track
-	endpoints int              // number of endpoints of the cluster
+	before     cluster.Verdict
+	lastState  lastState                     // from earlier rounds
+	after      cluster.Verdict               // this round
+	answers    []cluster.Answer              // this round's raw responses
+	changes    []cluster.Change              // counted by cluster.Track
+	endpoints  int                           // number of endpoints of the cluster
+	unfinished bool                          // the round is still running
+	digests    map[cluster.ID]cluster.Digest // the members' latest metrics
 
-	turns  []cluster.Turn // of the quorum, according to the timeline
-	period cluster.Period // the period of the timeline that this round has begun; zero if it has begun none
+	progress cluster.Progress // of the timeline
+	// remembered is true if lastState comes from before this process, so that the changes may be older than the round.
+	remembered bool
 }
 
 // outOfOrder reports whether this round started earlier than a round that has already been
@@ -109,66 +118,47 @@ type transition struct {
 func (t transition) outOfOrder() bool { return t.after.Start.Before(t.before.Start) }
 
 // events returns one event for each change that this round revealed. Unchanged states and initially
-// healthy states produce no event.
+// healthy states produce no event. The effects are in their order, but see inCausalOrder for the rest.
 //
 // A round that finishes after a newer one is stale, so only its quorum events are kept. Detecting a
 // lost quorum takes seconds, so the late round may be the only one that saw the loss.
 func (t transition) events() []event {
-	var events []event
-	switch {
-	case t.outOfOrder():
-		events = t.quorumEvents()
-	case t.before.Start.IsZero():
-		events = slices.Concat(t.initialEvents(), t.endpointEvents(), t.stateEvents(), t.quorumEvents())
-	default:
-		events = slices.Concat(t.clusterEvents(), t.changeEvents(), t.stateEvents(), t.quorumEvents(), t.endpointEvents())
+	if t.outOfOrder() {
+		return t.dated(t.quorumEvents())
 	}
-	events = capEvents(events)
-	for i, e := range events {
-		events[i] = e.at(t.timeOf(&e.Event), t.after.Cluster)
+
+	returned, vanished := t.reachabilityEvents()
+	events := slices.Concat(returned, t.changeEvents(), t.stateEvents(), t.quorumEvents(), vanished)
+	events = t.dated(capEvents(slices.Concat(events, t.endpointEvents())))
+
+	// What has changed in our absence is listed before the state that we found.
+	connected := t.dated(t.connectedEvents())
+	if !t.remembered {
+		return slices.Concat(connected, withEndpointsAsDetails(events))
 	}
-	slices.SortStableFunc(events, func(a, b event) int { return a.Time.Compare(b.Time) })
-	return events
+	for i := range events {
+		events[i].Message += " (noticed at startup)"
+	}
+	for i := range connected {
+		connected[i].Time = t.after.Start.Add(t.after.Took).UTC()
+	}
+	return slices.Concat(withEndpointsAsDetails(events), connected)
 }
 
-// timeOf dates an event. One that begins or ends an outage has the time that the list of outages gives.
-func (t transition) timeOf(e *store.Event) time.Time {
-	boundsOutage := slices.Contains([]store.EventType{store.ClusterUnreachable, store.ClusterReachable, store.AlarmRaised, store.AlarmCleared}, e.Type)
-	switch {
-	case !e.Time.IsZero():
-		return e.Time
-	case t.period.Status == cluster.Election && e.Type == store.LeaderChanged:
-		return t.period.To
-	case boundsOutage && t.period.Status != "" && t.period.Status != cluster.Election:
-		return t.period.From
-	case e.Severity != store.Info:
-		return t.after.Start
-	}
-	return t.timeOfGoodNews(e)
-}
+// withEndpointsAsDetails attaches an endpoint's event to the one that says the same of its member.
+func withEndpointsAsDetails(events []event) []event {
+	summaries := map[store.EventType]store.EventType{store.EndpointFailed: store.MemberDown, store.EndpointAnswers: store.MemberUp}
 
-// timeOfGoodNews returns when the response arrived that shows a recovery. The round may have waited for it.
-func (t transition) timeOfGoodNews(e *store.Event) time.Time {
-	v := &t.after
-	if !slices.Contains([]store.EventType{store.ClusterReachable, store.MemberUp, store.EndpointAnswers}, e.Type) {
-		return v.Moment()
-	}
-
-	at := v.Start.Add(v.Took)
-	for m := range v.EachMember {
-		responded := at
-		switch {
-		case e.Member != "" && e.Member != m.Label:
-		case m.Read.Confirmed():
-			responded = m.Read.Ended
-		case m.Status != nil && !cluster.IsTrue(v.HasQuorum): // Its read has waited until the end of the round.
-			responded = v.Start.Add(m.Status.Took)
+	var kept []event
+	for _, e := range events {
+		i := slices.IndexFunc(kept, func(other event) bool { return other.Type == summaries[e.Type] && other.Member == e.Member })
+		if i < 0 {
+			kept = append(kept, e)
+			continue
 		}
-		if responded.Before(at) {
-			at = responded
-		}
+		kept[i].details = append(kept[i].details, e)
 	}
-	return at
+	return kept
 }
 
 // maxEventsPerType bounds the events of one type that a round can cause. A hostile
@@ -200,14 +190,11 @@ func capEvents(events []event) []event {
 	return kept
 }
 
-// initialEvents returns the event that describes the cluster's state in the first round.
-func (t transition) initialEvents() []event {
+// connectedEvents returns the event that describes the cluster's state in the first round.
+func (t transition) connectedEvents() []event {
+	// A cluster that rejects our requests is up, but has no known members.
 	v := t.after
-	if !v.Up {
-		return []event{t.unreachableEvent()}
-	}
-	// The cluster is up but no members are known, as happens when etcd rejects our requests.
-	if len(v.Members) == 0 {
+	if !t.before.Start.IsZero() || !v.Up || len(v.Members) == 0 {
 		return nil
 	}
 	leader, version := t.label(v.Leader.Leader), versionOf(v)
@@ -237,19 +224,16 @@ func leaderRevision(v *cluster.Verdict) cluster.Opt[int64] {
 	return cluster.Opt[int64]{}
 }
 
-func (t transition) unreachableEvent() event {
-	return newEvent(store.ClusterUnreachable, "", "No endpoint is responding", slog.Int("endpoints", t.endpoints))
-}
-
-func (t transition) clusterEvents() []event {
-	wasUp := t.lastState.up.Or(t.before.Up)
+// reachabilityEvents returns an event if the cluster responds again, or one if it no longer does.
+func (t transition) reachabilityEvents() (returned, vanished []event) {
+	wasUp := t.lastState.up.Or(t.before.Up || t.before.Start.IsZero())
 	switch up := isResponding(&t.after).Or(wasUp); {
 	case up && !wasUp:
-		return []event{newEvent(store.ClusterReachable, "", "The cluster is responding again")}
+		return []event{newEvent(store.ClusterReachable, "", "The cluster is responding again")}, nil
 	case !up && wasUp:
-		return []event{t.unreachableEvent()}
+		return nil, []event{newEvent(store.ClusterUnreachable, "", "No endpoint is responding", slog.Int("endpoints", t.endpoints))}
 	}
-	return nil
+	return nil, nil
 }
 
 func (t transition) endpointEvents() []event {
@@ -259,14 +243,17 @@ func (t transition) endpointEvents() []event {
 		failedBefore[f.Endpoint] = f
 	}
 	for _, f := range t.after.Failed {
-		if failedBefore[f.Endpoint].Failure.Reason != f.Failure.Reason {
-			events = append(events, endpointFailed(f))
+		before, failed := failedBefore[f.Endpoint]
+		isOldNews := !failed && f.Failure.Reason.Down() && t.lastState.isDown(f.Member)
+		if before.Failure.Reason != f.Failure.Reason && !isOldNews {
+			events = append(events, endpointFailed(f).at(f.At, t.after.Cluster))
 		}
 		delete(failedBefore, f.Endpoint)
 	}
 	for _, a := range t.answers { // Only endpoints that are still queried can recover.
 		if f, failed := failedBefore[a.Endpoint]; failed && a.Status != nil {
-			events = append(events, newEvent(store.EndpointAnswers, f.Member, a.Endpoint+" is returning its status again", slog.String("endpoint", a.Endpoint)))
+			e := newEvent(store.EndpointAnswers, f.Member, a.Endpoint+" is returning its status again", slog.String("endpoint", a.Endpoint))
+			events = append(events, e.at(a.StatusAt, t.after.Cluster))
 		}
 	}
 	return events
@@ -288,8 +275,9 @@ func (t transition) changeEvents() []event {
 			if from == to {
 				message = to + " is still the leader, in a new term"
 			}
-			events = append(events, newEvent(store.LeaderChanged, to, message,
-				slog.String("from", from), slog.String("to", to), slog.Uint64("term", c.To.Term)))
+			e := newEvent(store.LeaderChanged, to, message, slog.String("from", from), slog.String("to", to), slog.Uint64("term", c.To.Term))
+			e.memberID = c.To.Leader
+			events = append(events, e)
 		case cluster.MembershipChanged:
 			events = append(events, t.membershipEvents(c)...)
 		case cluster.ClusterReplaced:
@@ -332,7 +320,7 @@ func (t transition) membershipEvents(c cluster.Change) []event {
 // quorumEvents returns an event for each turn of the quorum.
 func (t transition) quorumEvents() []event {
 	var events []event
-	for _, turn := range t.turns {
+	for _, turn := range t.progress.Turns {
 		kind, message := store.QuorumLost, "The quorum is lost"
 		if turn.HasQuorum {
 			kind, message = store.QuorumRestored, "The quorum is restored"
@@ -343,8 +331,10 @@ func (t transition) quorumEvents() []event {
 		v := t.after
 		up, upKnown := v.VotersUp.Get()
 		voters, votersKnown := v.Voters.Get()
+		countedBeforeReturn := turn.HasQuorum && (!cluster.IsTrue(v.HasQuorum) || up < cluster.QuorumSize(voters))
+		mayMissAFailure := !turn.HasQuorum && t.unfinished && up >= cluster.QuorumSize(voters)
 		switch {
-		case turn.HasQuorum && (!cluster.IsTrue(v.HasQuorum) || up < cluster.QuorumSize(voters)):
+		case countedBeforeReturn, mayMissAFailure:
 			v.VotersUp = cluster.Opt[int]{}
 		case upKnown && votersKnown:
 			message += fmt.Sprintf(": %d of %s up", up, display.Count(voters, "voter"))

@@ -38,8 +38,8 @@ func noQuorum(v *cluster.Verdict)      { v.HasQuorum, v.VotersUp = cluster.Known
 func quorumUnknown(v *cluster.Verdict) { v.HasQuorum = cluster.Opt[bool]{} }
 func silent(v *cluster.Verdict)        { v.Up, v.HasQuorum = false, cluster.Opt[bool]{} }
 
-func turn(seconds int, hasQuorum bool) []cluster.Turn {
-	return []cluster.Turn{{At: round(seconds).Start, HasQuorum: hasQuorum}}
+func turn(seconds int, hasQuorum bool) cluster.Progress {
+	return cluster.Progress{Turns: []cluster.Turn{{At: round(seconds).Start, HasQuorum: hasQuorum}}}
 }
 
 func splitByLeaders(v *cluster.Verdict) {
@@ -62,7 +62,7 @@ func answering(endpoints ...string) []cluster.Answer {
 func seenBefore(rounds ...cluster.Verdict) lastState {
 	var k lastState
 	for _, v := range rounds {
-		k = k.next(v)
+		k = k.next(v, nil)
 	}
 	return k
 }
@@ -103,13 +103,13 @@ func TestClusterStateChangesProduceEvents(t *testing.T) {
 	}{
 		{"the first round", transition{after: round(0, failing("http://b", cluster.ReasonRefused), isDown), endpoints: 2}, `
 			info connected members=2 voters=3 quorum=true leader=m1 version=3.6.16 revision=7: Connected: 2 members, leader m1, version 3.6.16, revision 7
-			warning endpoint status request failed member=m2 endpoint=http://b reason=refused err=it says so: http://b did not return its status: refused
-			warning member is down member=m2 reason=refused: m2 is down: refused`},
+			warning member is down member=m2 reason=refused: m2 is down: refused
+			warning endpoint status request failed member=m2 endpoint=http://b reason=refused err=it says so: http://b did not return its status: refused`},
 		{"etcd rejects the first round", transition{after: round(0, quorumUnknown, func(v *cluster.Verdict) { v.Members = nil }, failing("http://b", cluster.ReasonAuth)), endpoints: 1}, `
 			warning endpoint status request failed member=m2 endpoint=http://b reason=auth err=it says so: http://b did not return its status: auth`},
 		{"no member answers the first round", transition{after: round(0, silent), endpoints: 2}, `
 			critical cluster is not responding endpoints=2: No endpoint is responding`},
-		{"the first round finds no quorum", transition{after: round(0, noQuorum), turns: turn(0, false)}, `
+		{"the first round finds no quorum", transition{after: round(0, noQuorum), progress: turn(0, false)}, `
 			info connected members=2 voters=3 quorum=false leader=m1 version=3.6.16 revision=7: Connected: 2 members, leader m1, version 3.6.16, revision 7
 			critical quorum lost voters=3 voters_up=1: The quorum is lost: 1 of 3 voters up`},
 		{"nothing changed", transition{
@@ -120,19 +120,19 @@ func TestClusterStateChangesProduceEvents(t *testing.T) {
 			critical cluster is not responding endpoints=0: No endpoint is responding`},
 		{"and returns", transition{before: round(1, silent), after: round(2)}, `
 			info cluster is responding again: The cluster is responding again`},
-		{"the quorum is lost", transition{before: round(0), after: round(1, noQuorum), turns: turn(1, false)}, `
+		{"the quorum is lost", transition{before: round(0), after: round(1, noQuorum), progress: turn(1, false)}, `
 			critical quorum lost voters=3 voters_up=1: The quorum is lost: 1 of 3 voters up`},
 		{"the quorum is restored after rounds that could not determine it", transition{
-			before: round(2, quorumUnknown), after: round(3), turns: turn(3, true),
+			before: round(2, quorumUnknown), after: round(3), progress: turn(3, true),
 		}, `
 			info quorum restored voters=3 voters_up=3: The quorum is restored: 3 of 3 voters up`},
 		{"the quorum is restored during a round that counted the voters before", transition{
-			before: round(1, noQuorum), after: round(2, func(v *cluster.Verdict) { v.VotersUp = cluster.Known(1) }), turns: turn(2, true),
+			before: round(1, noQuorum), after: round(2, func(v *cluster.Verdict) { v.VotersUp = cluster.Known(1) }), progress: turn(2, true),
 		}, `
 			info quorum restored voters=3: The quorum is restored`},
 		{"it turns out that there is a quorum", transition{before: round(0, quorumUnknown), after: round(1)}, ""},
 		{"a long round finds out, and a short one that began later has ended", transition{
-			before: round(2, quorumUnknown), after: round(1, noQuorum, failing("http://b", cluster.ReasonTimeout), isDown), turns: turn(1, false),
+			before: round(2, quorumUnknown), after: round(1, noQuorum, failing("http://b", cluster.ReasonTimeout), isDown), progress: turn(1, false),
 		}, `
 			critical quorum lost voters=3 voters_up=1: The quorum is lost: 1 of 3 voters up`},
 		{"a round that is too late to matter", transition{before: round(2), after: round(1, silent, noQuorum)}, ""},
@@ -179,11 +179,11 @@ func TestClusterStateChangesProduceEvents(t *testing.T) {
 				{Kind: cluster.MembershipChanged, Before: []cluster.ListedMember{joined}, After: []cluster.ListedMember{voter}},
 			},
 		}, `
-			info leader changed member=m1 from=m3 to=m1 term=3: m1 is the new leader (previously m3)
-			info leader changed member=m1 from=m1 to=m1 term=5: m1 is still the leader, in a new term
 			info member removed member=m3: m3 was removed
 			info member added member=m2 learner=true: m2 was added as a learner
-			info member promoted member=m2: m2 was promoted to a voting member`},
+			info member promoted member=m2: m2 was promoted to a voting member
+			info leader changed member=m1 from=m3 to=m1 term=3: m1 is the new leader (previously m3)
+			info leader changed member=m1 from=m1 to=m1 term=5: m1 is still the leader, in a new term`},
 		{"restored from a snapshot", transition{
 			before: round(0), after: round(1), changes: []cluster.Change{{Kind: cluster.ClusterReplaced, Old: 0xabc, New: 0xdef}},
 		}, `
@@ -197,7 +197,7 @@ func TestClusterStateChangesProduceEvents(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			var got []string
-			for _, e := range tt.events() {
+			for _, e := range inCausalOrder(tt.events(), nil, nil).events {
 				line := fmt.Sprint(e.Severity, " ", e.logMessage)
 				for _, a := range e.attrs {
 					if a.Key != "" {

@@ -42,10 +42,13 @@ type Options struct {
 	Events *store.Events
 	// Keeper, if set, receives each data point of the clusters' history.
 	Keeper store.Keeper
-	// Records, if set, receives discovered backups and revision high-water marks.
+	// Records, if set, receives discovered backups, revision high-water marks, and what is remembered of the clusters.
 	Records store.Keeper
 	// Archive, if set, provides the history stored by previous runs.
 	Archive store.Archive
+	// Host is the name of this host if other hosts may share the store. Each keeps its own memory of a cluster,
+	// because what one can reach, another may not.
+	Host string
 
 	// Vantages describes where etcd-monitor runs relative to each cluster, keyed by cluster name. The
 	// default is cluster.FromAnywhere.
@@ -185,9 +188,16 @@ func (f *Fleet) Start() {
 // calls in progress have finished. A Fleet cannot be restarted.
 func (f *Fleet) Stop() {
 	f.mu.Lock()
-	monitors := f.monitors
+	monitors, keepsRecord := f.monitors, f.started && f.opts.Records != nil
 	f.monitors, f.stopped = nil, true
 	f.mu.Unlock()
+
+	if keepsRecord {
+		ctx, cancel := context.WithTimeout(f.baseCtx, lastRoundTimeout)
+		background.Each(monitors, func(m *monitor) { m.finishRecord(ctx) })
+		cancel()
+	}
+
 	f.cancel()
 	for _, m := range monitors {
 		f.retire(m)

@@ -27,10 +27,31 @@ type memberState struct {
 	up        cluster.Opt[bool]
 	partition cluster.Opt[bool]
 	version   string // "" until it is known
+
+	size             cluster.Opt[int64] // of its database
+	defragmentations defragmentations
+}
+
+// has reports whether the member has the fault that an event of the given type begins.
+func (m memberState) has(kind store.EventType) bool {
+	return map[store.EventType]bool{
+		store.MemberDown: cluster.IsFalse(m.up), store.PartitionDetected: cluster.IsTrue(m.partition),
+		store.MemberDefragmenting: m.defragmentations.running,
+	}[kind]
+}
+
+// isDown reports whether the member with the given label was last known to be down.
+func (s lastState) isDown(label string) bool {
+	for _, m := range s.members {
+		if m.label == label && cluster.IsFalse(m.up) {
+			return true
+		}
+	}
+	return false
 }
 
 // next returns the state after one more round. An unknown value is the zero Opt, so cmp.Or keeps the last known one.
-func (s lastState) next(v cluster.Verdict) lastState {
+func (s lastState) next(v cluster.Verdict, digests map[cluster.ID]cluster.Digest) lastState {
 	s.up = cmp.Or(isResponding(&v), s.up)
 	s.split.ClusterID = cmp.Or(v.SplitBrain.ClusterID, s.split.ClusterID)
 	s.split.Leaders = cmp.Or(v.SplitBrain.Leaders, s.split.Leaders)
@@ -44,6 +65,7 @@ func (s lastState) next(v cluster.Verdict) lastState {
 		current := memberState{
 			label: m.Label, started: before.started || m.Started, version: before.version,
 			up: cmp.Or(m.Up, before.up), partition: cmp.Or(m.Partition, before.partition),
+			size: cmp.Or(m.DBSize(), before.size), defragmentations: before.defragmentations.next(digests[m.ID]),
 		}
 		if m.Status != nil {
 			current.version = cmp.Or(m.Status.Version, current.version)
@@ -85,7 +107,7 @@ func (t transition) stateEvents() []event {
 }
 
 func (t transition) splitEvents() []event {
-	before, current := t.lastState.split, t.lastState.next(t.after).split
+	before, current := t.lastState.split, t.lastState.next(t.after, nil).split
 	wasSplit := cluster.IsTrue(before.ClusterID) || cluster.IsTrue(before.Leaders)
 	split := cluster.IsTrue(current.ClusterID) || cluster.IsTrue(current.Leaders)
 	attrs := []slog.Attr{slog.Int("cluster_ids", len(t.after.ClusterIDs)), optAttr("leaders", current.Leaders)}
@@ -104,8 +126,12 @@ func (t transition) memberEvents() []event {
 	var events []event
 	for m := range t.after.EachMember {
 		before, seen := t.lastState.members[m.ID]
+		addEvent := func(e event) {
+			e.memberID = m.ID
+			events = append(events, e.at(t.timeOfMemberEvent(&e, m), t.after.Cluster))
+		}
 		add := func(kind store.EventType, message string, attrs ...slog.Attr) {
-			events = append(events, newEvent(kind, m.Label, message, attrs...))
+			addEvent(newEvent(kind, m.Label, message, attrs...))
 		}
 
 		if m.Started && seen && !before.started {
@@ -117,6 +143,10 @@ func (t transition) memberEvents() []event {
 			add(store.MemberDown, m.Label+" is down: "+string(why), slog.String("reason", string(why)))
 		case cluster.IsTrue(m.Up) && !wasUp:
 			add(store.MemberUp, m.Label+" is up again")
+		}
+
+		for _, e := range defragmentationEvents(m, before, t.digests[m.ID]) {
+			addEvent(e)
 		}
 
 		switch wasPartitioned := cluster.IsTrue(before.partition); {

@@ -25,6 +25,8 @@ func (m *monitor) recordProbe(r observe.ProbeResult) {
 		m.recordLatencies(label, r)
 	case r.Member == 0 && r.Op == observe.OpWrite: // It went through a load balancer.
 		m.exportLatencies("", r)
+	case r.Turned: // A member that we only remember may be back.
+		m.availability.recordProbe(r)
 	}
 }
 

@@ -43,6 +43,7 @@ type monitor struct {
 	cache        viewCache
 	findings     findingTracker
 	mark         storedMark
+	recall       recallState
 	blindSpotLog blindSpotLogger
 	stalls       *stallTracker
 	causes       causeTracker
@@ -88,7 +89,8 @@ type monitor struct {
 
 	// recordMu is held while a round is being recorded. It guards the fields below.
 	recordMu    sync.Mutex
-	lastState   lastState
+	journal     journal
+	savedMemory savedMemory
 	memberCount int // this cluster's contribution to the fleet size
 
 	mu        sync.Mutex     // guards the fields below
@@ -108,6 +110,8 @@ func (f *Fleet) newMonitor(cfg config.Cluster, history config.History) (*monitor
 		stalls: newStallTracker(), pauses: &f.pauses,
 		quorum: quorumCache{wake: make(chan struct{}, 1)}, availability: availabilityTracker{id: rand.Text()[:8], wake: make(chan struct{}, 1)},
 	}
+
+	m.recall.begin(o.Archive != nil && o.Records != nil)
 
 	options := observe.Options{
 		Cluster: cfg, Logger: o.Logger, Vantage: o.Vantages[cfg.Name], OnRound: m.record, Handshakes: f.handshakes,
@@ -131,6 +135,7 @@ func (f *Fleet) newMonitor(cfg config.Cluster, history config.History) (*monitor
 func (m *monitor) close() {
 	m.metrics.Close()
 	m.observer.Close()
+	m.closeJournal()
 	m.recordMu.Lock()
 	defer m.recordMu.Unlock()
 	m.setMemberCount(0)
@@ -156,6 +161,9 @@ func (m *monitor) apply(cfg config.Cluster, s Settings) {
 		if err := m.observer.SetEndpoints(cfg.Endpoints); err != nil {
 			m.log.Error("failed to update endpoints", "err", err) // cannot happen with canonical URLs
 		}
+	}
+	if before, _ := m.settings(); endpointSetting(&before) != endpointSetting(&cfg) {
+		m.observer.DropMemory()
 	}
 	m.store.Resize(s.History.Points, s.History.Changes)
 	m.metrics.DiscardDigests(!s.Schedule.Digest || cfg.NoMemberMetrics)
@@ -202,7 +210,14 @@ func (m *monitor) observeRound(ctx context.Context) observe.Round {
 	}
 	m.discovery.await(ctx)
 	m.awaitMark(ctx)
-	return m.observer.Observe(ctx)
+
+	// The database is worth a short wait only if a request has failed, because memory may tell whose failure that is.
+	hadMemory := m.recall.isLoaded()
+	r := m.observer.Observe(ctx)
+	if !hadMemory && len(r.Verdict.Failed) > 0 && m.awaitRecall(ctx) && ctx.Err() == nil {
+		return m.observer.Observe(ctx)
+	}
+	return r
 }
 
 // record processes a finished round, whether it came from the schedule or from a
@@ -212,10 +227,8 @@ func (m *monitor) record(r observe.Round) {
 	m.recordMu.Lock()
 	defer m.recordMu.Unlock()
 
-	t := transition{after: v, answers: r.Answers, endpoints: len(m.config().Endpoints), lastState: m.lastState}
-	t.before, _ = m.store.Latest()
-	t.changes = m.store.Record(v)
-	t.turns, t.period = m.recordAvailability(&v)
+	before, _ := m.store.Latest()
+	changes := m.store.Record(v)
 	m.quorum.record(v)
 
 	m.relabel(v)
@@ -224,15 +237,17 @@ func (m *monitor) record(r observe.Round) {
 	m.terms.record(&v)
 	m.readings.recordQuorum(&v)
 	m.recordReads(&v)
-	m.discardOutdatedHashes(t.changes, r.NewFindings)
+	m.discardOutdatedHashes(changes, r.NewFindings)
 
-	m.publish(t.events()...)
-	m.publish(revisionEvents(&v, r.NewFindings)...)
+	if findings := revisionEvents(&v, r.NewFindings); m.recall.covers(v.Start) {
+		m.addToJournal(queuedRound{verdict: v, answers: r.Answers, progress: m.recordAvailability(&v), findings: findings})
+	} else {
+		m.publish(findings...)
+	}
 	m.persistMark()
 	_, schedule := m.settings()
 	m.observer.CheckPeerPorts(&v, schedule.PeerPorts)
-	if !t.outOfOrder() {
-		m.lastState = m.lastState.next(v)
+	if !v.Start.Before(before.Start) {
 		m.causes.recordOutages(&v)
 		m.idle.record(backupOwner(v, backup.Owner{}))
 	}
@@ -268,7 +283,7 @@ func (m *monitor) view(v cluster.Verdict) View {
 	}
 
 	view.Mark = m.observer.Mark().At(now)
-	view.Endpoints = map[cluster.ID]string{}
+	view.Endpoints = m.observer.RecalledEndpoints()
 	for _, e := range m.observer.Members() {
 		view.Endpoints[e.Member] = e.URL
 	}
@@ -306,6 +321,7 @@ func (m *monitor) view(v cluster.Verdict) View {
 		m.findings.forgetResolved(view.Health.Findings, v.Start)
 		m.blindSpotLog.update(m.log, view.BlindSpots)
 	}
+	m.journal.faults().setSince(view.Health.Findings, &v)
 	m.findings.setSince(view.Health.Findings, now, schedule.MetricsInterval)
 	return view
 }

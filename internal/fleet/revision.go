@@ -42,15 +42,15 @@ type storedMark struct {
 	savedAt time.Time
 }
 
-// awaitMark starts loading the stored revision high-water mark and waits briefly, so that the first
-// round can be compared with it. The load runs in the background, because a read from a hung disk
-// ignores its deadline.
+// awaitMark starts loading the stored memory and the revision high-water mark, and waits briefly, so that the first
+// round can use them. The load runs in the background, because a read from a hung disk ignores its deadline.
 func (m *monitor) awaitMark(ctx context.Context) {
 	m.mark.firstLoad.Do(func() {
 		attempt, cancel := context.WithTimeout(m.baseCtx, markLoadTimeout)
 		m.mark.firstLoadDone = attempt.Done()
 		m.refs.Go(func() {
 			defer cancel()
+			m.loadMemory(attempt)
 			m.loadMark(attempt)
 		})
 	})
@@ -103,8 +103,8 @@ func (m *monitor) retryLoadMark(ctx context.Context) {
 	}
 }
 
-// inherit copies the revision high-water mark and the lease count from the old monitor, which may be nil. It is
-// needed when a reload replaces a monitor, for example after a password change.
+// inherit copies the memory, the revision high-water mark and the lease count from the old monitor, which may be nil.
+// It is needed when a reload replaces a monitor, for example after a password change.
 //
 // They are not copied if all endpoints have changed. A matching cluster ID would not prove that
 // it is the same cluster, because all single-member clusters with etcd's default flags share one
@@ -116,6 +116,10 @@ func (m *monitor) inherit(old *monitor) {
 
 	before, _ := old.settings()
 	current, _ := m.settings()
+	if endpointSetting(&before) == endpointSetting(&current) {
+		m.inheritMemory(old)
+	}
+
 	shared := func(e string) bool { return slices.Contains(before.Endpoints, e) }
 	if slices.Equal(before.Endpoints, current.Endpoints) || slices.ContainsFunc(current.Endpoints, shared) {
 		m.observer.Resume(old.observer.Mark())

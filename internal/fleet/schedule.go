@@ -65,7 +65,7 @@ func (m *monitor) run(ctx context.Context, sched Schedule) {
 	startOffset := max(time.Until(first), 0)
 	if sched.Probe.Enabled {
 		o := probeOptions(sched, m.size)
-		o.Delay = startOffset
+		o.Delay, o.OnRead = startOffset, m.availability.expectRead
 		o.SkipWrite = m.writeProbeGuard(first.Add(2 * sched.MetricsInterval))
 		m.observer.Probe(ctx, &wg, o, m.recordProbe)
 	}
@@ -76,6 +76,7 @@ func (m *monitor) run(ctx context.Context, sched Schedule) {
 	background.Repeat(ctx, &wg, firstConnectionCheck(m.startOffset), func() time.Duration { return m.observer.CheckNewConnections(ctx) })
 
 	wg.Go(func() { m.retryLoadMark(ctx) })
+	wg.Go(func() { m.retryRecall(ctx) })
 	wg.Go(func() { m.loadHistory(ctx, sched.MetricsInterval) })
 	if sched.HashInterval > 0 {
 		background.Repeat(ctx, &wg, sched.HashInterval, func() time.Duration { return m.checkHashes(ctx, sched.HashInterval) })

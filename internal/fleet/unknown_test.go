@@ -9,8 +9,8 @@ import (
 
 func TestEventsOmitUnknownValues(t *testing.T) {
 	uncounted := func(v *cluster.Verdict) { v.Voters, v.VotersUp = cluster.Opt[int]{}, cluster.Opt[int]{} }
-	connected := transition{after: round(0, quorumUnknown, uncounted)}.initialEvents()
-	lost := transition{after: round(1, noQuorum, uncounted), turns: turn(1, false)}.quorumEvents()
+	connected := transition{after: round(0, quorumUnknown, uncounted)}.connectedEvents()
+	lost := transition{after: round(1, noQuorum, uncounted), progress: turn(1, false)}.quorumEvents()
 	if len(connected) != 1 || len(lost) != 1 {
 		t.Fatalf("got %v and %v, want one event each", connected, lost)
 	}

@@ -81,7 +81,7 @@ func historyQueries(set string) []string {
 		return nil
 	}
 
-	queries := []string{memberInfo, store.SecondsMetric, store.LastMetric}
+	queries := []string{memberInfo, store.SecondsMetric, store.LastMetric, store.TermMetric}
 	for _, m := range store.Metrics {
 		queries = append(queries, m.Metric, strings.TrimSuffix(m.Metric, "_bucket"))
 		if m.Cluster != "" {

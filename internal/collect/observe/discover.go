@@ -1,6 +1,7 @@
 package observe
 
 import (
+	"cmp"
 	"maps"
 	"net"
 	"net/url"
@@ -56,13 +57,13 @@ func (s *searchState) record(a cluster.Answer) {
 // searchMembers starts background retries for members that have not responded at their advertised
 // address. The caller must hold o.mu.
 func (o *Observer) searchMembers() {
-	shared := sharedAddresses(o.list)
+	shared := sharedAddresses(o.peers)
 	for _, e := range o.endpoints {
-		i := slices.IndexFunc(o.list, func(l cluster.ListedMember) bool { return l.ID == e.expectedMember })
+		i := slices.IndexFunc(o.peers, func(l cluster.ListedMember) bool { return l.ID == e.expectedMember })
 		if !e.Advertised || i < 0 {
 			continue
 		}
-		urls := o.candidateURLs(o.list[i], shared)
+		urls := o.candidateURLs(o.peers[i], shared)
 		e.mu.Lock()
 		// If the member has stopped responding at this address, it may still respond at another of its
 		// URLs.
@@ -230,17 +231,19 @@ func (o *Observer) discover(m cluster.Membership) []*endpoint {
 		if len(urls) == 0 {
 			continue
 		}
-		_, tried := o.searches[memberURL{listed.ID, urls[0]}]
+		isRecalled := func(u string) bool { return o.recalled.expects(memberURL{listed.ID, u}) }
+		first := cmp.Or(lists.First(urls, isRecalled), urls[0])
+		_, tried := o.searches[memberURL{listed.ID, first}]
 		if m.Covers(listed.ID) && (tried || len(urls) < len(advertised)) {
 			continue
 		}
 
-		e := o.dialDiscovered(urls[0], listed.ID)
+		e := o.dialDiscovered(first, listed.ID)
 		if e == nil {
 			continue
 		}
 		prev := o.searches[memberURL{listed.ID, e.URL}]
-		e.search.found, e.search.failure = prev.found || o.sightedAt(e.URL, listed.ID), prev.failure
+		e.search.found, e.search.failure = prev.found || o.sightedAt(e.URL, listed.ID) || isRecalled(e.URL), prev.failure
 		o.endpoints = append(o.endpoints, e)
 		e.standby = m.Lost(listed.ID)
 		if !e.standby && prev.failure == nil {

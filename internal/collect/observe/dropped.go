@@ -62,7 +62,7 @@ func isLeaderless(members []cluster.Member) bool {
 func (o *Observer) ownerOf(e *endpoint) cluster.Identity {
 	behind := e.destination()
 	if behind.Kind == cluster.UnknownDestination { // The member may have been down since before we started.
-		return cluster.Identity{Cluster: o.peersCluster, Member: cluster.Advertiser(o.peers, e.URL)}
+		return cmp.Or(o.recalled.memberAt(e.URL), cluster.Identity{Cluster: o.peersCluster, Member: cluster.Advertiser(o.peers, e.URL)})
 	}
 	return behind.Member
 }

@@ -156,6 +156,8 @@ func (o *Observer) updateFromRound(r *round, v cluster.Verdict) {
 		o.rememberAddress(q.endpoint, q.answer, r.start)
 	}
 
+	o.updateRecollection(r, m)
+
 	if hasNewerList {
 		o.pruneDiscovered(m)
 		o.forgetLastAddresses()

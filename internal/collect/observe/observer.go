@@ -122,6 +122,7 @@ type Observer struct {
 	conflictingIDs []cluster.ID
 	memberListURL  string // URL of the endpoint to ask for the member list
 	mark           cluster.RevisionMark
+	recalled       recollection // see memory.go
 	closed         bool
 
 	advertised   []Advertised

@@ -49,6 +49,8 @@ type ProbeOptions struct {
 	// SkipWrite, if set, is called before each write probe. If it returns true, the write is skipped. Any
 	// failure that it returns is reported as a blind spot.
 	SkipWrite func() (suspended bool, why *cluster.Failure)
+	// OnRead, if set, is called when a linearizable read is sent to a member that is not known to be down.
+	OnRead func(sent time.Time)
 	// Delay is the time before the first sample.
 	Delay time.Duration
 	// ConfiguredOnly skips members that have no configured endpoint. It is meant for deployments with
@@ -109,6 +111,10 @@ type prober struct {
 // next starts the probes for the next member and returns the delay until it should be called again.
 func (p *prober) next(ctx context.Context) time.Duration {
 	if len(p.pending) == 0 {
+		// These reads belong to no member and measure nothing. They only show when somebody responds again.
+		for _, e := range p.observer.recalledAndDown() {
+			p.start(ctx, e, &e.queues.serializable, OpReadSerializable)
+		}
 		if begun := p.beginCycle(); !begun {
 			return p.sampleInterval
 		}
@@ -194,6 +200,9 @@ func (p *prober) drain(ctx context.Context, e *endpoint, q *probeQueue, op strin
 		}
 
 		sent := time.Now()
+		if p.opts.OnRead != nil && op == OpReadLinearizable && !q.down.Load() {
+			p.opts.OnRead(sent)
+		}
 		r := p.request(ctx, e, op)
 		if r.Failure != "" && p.stopping(ctx) {
 			continue

@@ -23,6 +23,7 @@ type round struct {
 	start       time.Time
 	prevLeader  cluster.Claim
 	prevMembers []cluster.ListedMember
+	recalled    recollection
 	mark        cluster.RevisionMark // the revision high-water mark when the round began
 	// conflictingIDs holds the cluster IDs from the last round in which the endpoints belonged to
 	// several clusters.
@@ -58,7 +59,7 @@ func (o *Observer) startRound() startedRound {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	r.prevLeader, r.prevMembers, r.conflictingIDs, r.mark = o.leader, o.list, o.conflictingIDs, o.mark
-	r.dropped = o.droppedAnswers()
+	r.dropped, r.recalled = o.droppedAnswers(), o.recalled
 	for _, e := range o.endpoints {
 		if e.standby {
 			continue
@@ -205,8 +206,12 @@ func (r *round) askAgain(ctx context.Context, m cluster.Membership) bool {
 // queryDiscovered queries the listed members that have no endpoint yet, and reports whether there
 // were any.
 func (r *round) queryDiscovered(ctx context.Context, m cluster.Membership) bool {
+	if len(m.List) == 0 {
+		m.List = r.recalled.membersToAsk(m.Main)
+	}
+
 	var wg sync.WaitGroup
-	found := r.observer.discover(m)
+	found := slices.Concat(r.joinRecalled(m), r.observer.discover(m))
 	for _, e := range found {
 		q := r.newQuery(e)
 		q.checkOnly = m.Covers(e.expectedMember)
@@ -249,7 +254,7 @@ func (r *round) send(ctx context.Context, q *query) {
 		st, fail := r.status(ctx, q)
 		r.subtractProcessPause(fail)
 		r.mu.Lock()
-		q.answer.Status, q.answer.StatusFailure = st, fail
+		q.answer.Status, q.answer.StatusFailure, q.answer.StatusAt = st, fail, timeOfResult(now, fail)
 		q.statusSentAt = time.Time{}
 		r.mu.Unlock()
 		if fail != nil && fail.Reason.Down() {
@@ -272,6 +277,14 @@ func (r *round) send(ctx context.Context, q *query) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	checkIdentity(&q.answer)
+}
+
+// timeOfResult returns cluster.Answer.StatusAt for a request that has just ended.
+func timeOfResult(sent time.Time, fail *cluster.Failure) time.Time {
+	if fail != nil && fail.Unanswered() {
+		return sent
+	}
+	return time.Now()
 }
 
 // observation returns the responses so far. A pending call is reported as a timeout, with the time
@@ -300,13 +313,14 @@ func (r *round) observation() cluster.Observation {
 	for _, q := range r.secondQueries {
 		obs.Second = append(obs.Second, r.partialAnswer(q, now))
 	}
-	return obs
+	return r.recalled.applyTo(obs)
 }
 
 func (r *round) partialAnswer(q *query, now time.Time) cluster.Answer {
 	a := q.answer
 	if !q.statusSentAt.IsZero() {
 		a.StatusFailure = &cluster.Failure{Reason: cluster.ReasonTimeout, Text: "no response yet", After: now.Sub(q.statusSentAt)}
+		a.StatusAt = q.statusSentAt
 		r.subtractProcessPause(a.StatusFailure)
 	}
 	if !q.readSentAt.IsZero() {
@@ -361,6 +375,7 @@ func (r *round) staleStatus() []*query {
 func (r *round) refreshStatus(ctx context.Context, q *query) {
 	ctx, cancel := context.WithTimeout(ctx, followUpTimeout)
 	defer cancel()
+	sent := time.Now()
 	st, fail := q.endpoint.Status(ctx)
 	r.subtractProcessPause(fail)
 	r.mu.Lock()
@@ -372,7 +387,10 @@ func (r *round) refreshStatus(ctx context.Context, q *query) {
 	case fail != nil && wentDown(fail) && !q.answer.Read.Confirmed():
 		// The member responded at the start of the round but went down before serving the read. Use the
 		// newer result.
-		q.answer.Status, q.answer.StatusFailure = nil, fail
+		q.answer.Status, q.answer.StatusFailure, q.answer.StatusAt = nil, fail, timeOfResult(sent, fail)
+		if read := q.answer.Read; read.Failure.Reason == cluster.ReasonUnreachable || read.Failure.Reason == cluster.ReasonRefused {
+			q.answer.StatusAt = read.Ended // The broken connection was the first sign.
+		}
 	}
 }
 

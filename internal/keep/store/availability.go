@@ -1,75 +1,30 @@
 package store
 
 import (
-	"context"
 	"slices"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
-// The metrics from which periods are read back if the history is in Prometheus.
 const (
-	SecondsMetric = "etcd_monitor_cluster_availability_seconds_total"
-	LastMetric    = "etcd_monitor_cluster_availability_last_timestamp_seconds"
+	// minRecovery is the shortest available time that separates two outages.
+	minRecovery = time.Second
+	// maxBlindSpell is the longest time without an observation across which an outage counts as going on. It is
+	// enough for a host to reboot.
+	maxBlindSpell = 5 * time.Minute
+	// minGap is the shortest time without a period that can hide an outage. Probes are no more frequent either.
+	minGap = time.Second
 )
-
-// minRecovery is the shortest break that separates two outages.
-const minRecovery = time.Second
-
-// PeriodRecord returns a period in the form in which it is stored. The record is replaced while the period grows.
-// Its time is the period's end, so that it expires only when all of it is too old.
-func PeriodRecord(id, name string, p cluster.Period) (Record, error) {
-	p.From, p.To = p.From.UTC(), p.To.UTC()
-	return NewRecord(PeriodKind, id, p.To, name, string(p.Status), p)
-}
-
-// EarlierPeriods reads the part of a span that is older than the recent periods, which are in memory. The result is
-// sorted, and nothing in it overlaps. The archive may be nil.
-func EarlierPeriods(ctx context.Context, a Archive, s Span, recent []cluster.Period) (periods []cluster.Period, partial bool, err error) {
-	if len(recent) > 0 && recent[0].From.Before(s.To) {
-		s.To = recent[0].From
-	}
-	if a == nil || !s.From.Before(s.To) {
-		return nil, false, nil
-	}
-
-	periods, partial, err = a.Periods(ctx, s)
-	return mergePeriods(periods), partial, err
-}
-
-// mergePeriods makes one timeline from those of several processes. At each time, the one that saw most counts.
-func mergePeriods(periods []cluster.Period) []cluster.Period {
-	type edge struct {
-		at          time.Time
-		rank, delta int
-	}
-	var edges []edge
-	for _, p := range periods {
-		if rank := slices.Index(cluster.Availabilities[:], p.Status); rank >= 0 && p.From.Before(p.To) {
-			edges = append(edges, edge{at: p.From, rank: rank, delta: 1}, edge{at: p.To, rank: rank, delta: -1})
-		}
-	}
-	slices.SortFunc(edges, func(a, b edge) int { return a.at.Compare(b.at) })
-
-	var merged []cluster.Period
-	var open [len(cluster.Availabilities)]int // how many periods of each rank include the current time
-	for i := 1; i < len(edges); i++ {
-		from, to := edges[i-1], edges[i]
-		open[from.rank] += from.delta
-		if best := slices.IndexFunc(open[:], func(n int) bool { return n > 0 }); best >= 0 && from.at.Before(to.at) {
-			merged = append(merged, cluster.Period{From: from.at, To: to.at, Status: cluster.Availabilities[best]})
-		}
-	}
-	return merged
-}
 
 // Availability sums up a cluster's periods between two times.
 type Availability struct {
 	From, To                           time.Time // To is no later than the last round
 	Available, Unavailable, Unobserved time.Duration
-	Outages                            []Outage  // oldest first
-	Since                              time.Time // the start of the first period; zero if there is none
+	// Gaps is the part of Unobserved in which no exporter was watching, and an outage cannot be ruled out.
+	Gaps    time.Duration
+	Outages []Outage  // oldest first
+	Since   time.Time // the start of the first period; zero if there is none
 }
 
 // Outage is a time in which a cluster was unavailable. It may reach beyond the times that were asked for.
@@ -81,39 +36,44 @@ type Outage struct {
 
 // AvailabilityOf sums up the result of EarlierPeriods and the recent periods. Time without a period is unobserved.
 func AvailabilityOf(earlier, recent []cluster.Period, from, to time.Time) Availability {
-	periods := slices.Clone(earlier)
+	periods := earlier
 	if len(recent) > 0 {
-		start := recent[0].From
-		periods = slices.DeleteFunc(periods, func(p cluster.Period) bool { return !p.From.Before(start) })
-		if n := len(periods); n > 0 {
-			periods[n-1].To = clamp(start, periods[n-1].From, periods[n-1].To)
-		}
-		periods = append(periods, recent...)
+		periods = fillGaps(recent, earlier)
 		to = clamp(recent[len(recent)-1].To, from, to)
 	}
 
 	a := Availability{From: from, To: to}
+	var recovered time.Duration // the available time since the last outage
 	for i, p := range periods {
 		if i == 0 {
 			a.Since = p.From
 		}
-		switch length := clamp(p.To, from, to).Sub(clamp(p.From, from, to)); {
+		switch {
 		case p.Status == cluster.Available:
-			a.Available += length
+			a.Available += a.overlap(p.From, p.To)
+			recovered += p.To.Sub(p.From)
 		case p.Status.Unavailable():
-			a.Unavailable += length
-			a.addOutage(p, len(recent) > 0 && i == len(periods)-1)
+			a.Unavailable += a.overlap(p.From, p.To)
+			a.addOutage(&p, recovered, len(recent) > 0 && i == len(periods)-1)
+			recovered = 0
 		}
 	}
 
-	a.Unobserved = max(to.Sub(from)-a.Available-a.Unavailable, 0)
+	a.Unobserved, a.Gaps = max(to.Sub(from)-a.Available-a.Unavailable, 0), a.doubtfulGaps(periods)
 	a.Outages = slices.DeleteFunc(a.Outages, func(o Outage) bool { return o.To.Before(from) || o.From.After(to) })
 	return a
 }
 
+// overlap returns how much of the time between from and to was asked for.
+func (a *Availability) overlap(from, to time.Time) time.Duration {
+	return max(clamp(to, a.From, a.To).Sub(clamp(from, a.From, a.To)), 0)
+}
+
 // addOutage continues the last outage with a period, or begins another.
-func (a *Availability) addOutage(p cluster.Period, ongoing bool) {
-	if n := len(a.Outages); n == 0 || p.From.Sub(a.Outages[n-1].To) >= minRecovery {
+func (a *Availability) addOutage(p *cluster.Period, recovered time.Duration, ongoing bool) {
+	n := len(a.Outages)
+	continues := n > 0 && recovered < minRecovery && p.From.Sub(a.Outages[n-1].To) <= maxBlindSpell
+	if !continues {
 		a.Outages = append(a.Outages, Outage{From: p.From})
 	}
 
@@ -124,10 +84,50 @@ func (a *Availability) addOutage(p cluster.Period, ongoing bool) {
 	}
 }
 
-// Ratio returns the available share of the observed time. It is unknown if nothing was observed.
-func (a *Availability) Ratio() cluster.Opt[float64] {
+// doubtfulGaps returns the length of the gaps that may hide an outage. The sides of a gap are the nearest periods
+// that could be judged, because an exporter may need a moment for that after its start.
+func (a *Availability) doubtfulGaps(periods []cluster.Period) (total time.Duration) {
+	var before *cluster.Period // the last period that could be judged
+	var missing time.Duration  // the length of the gaps since then
+	for i := range periods {
+		p := &periods[i]
+		if before != nil && p.From.Round(0).Sub(periods[i-1].To) >= minGap {
+			missing += a.overlap(periods[i-1].To, p.From)
+		}
+		if p.Status == cluster.Unobserved && i < len(periods)-1 {
+			continue
+		}
+
+		if missing > 0 && mayHideOutage(before, p) {
+			total += missing
+		}
+		before, missing = p, 0
+	}
+	return total
+}
+
+// mayHideOutage judges the gap between two periods. A cluster that has lost its quorum, or was restarted, needs an
+// election. Periods that were stored without their leadership cannot show that, so their gaps are left out.
+func mayHideOutage(before, after *cluster.Period) bool {
+	if before.Last.NotStored || after.First.NotStored {
+		return false
+	}
+
+	bothAvailable := before.Status == cluster.Available && after.Status == cluster.Available
+	noElection := before.Last.Term > 0 && before.Last == after.First
+	return !bothAvailable || !noElection
+}
+
+// Ratio returns the available share of the time, if the cluster was down in all gaps that may hide an outage. Other
+// unobserved time is left out. The share is unknown if nothing was observed.
+func (a *Availability) Ratio() cluster.Opt[float64] { return a.shareOf(a.Available) }
+
+// BestRatio is like Ratio, but assumes that the cluster was available in those gaps.
+func (a *Availability) BestRatio() cluster.Opt[float64] { return a.shareOf(a.Available + a.Gaps) }
+
+func (a *Availability) shareOf(part time.Duration) cluster.Opt[float64] {
 	if observed := a.Available + a.Unavailable; observed > 0 {
-		return cluster.Known(float64(a.Available) / float64(observed))
+		return cluster.Known(float64(part) / float64(observed+a.Gaps))
 	}
 	return cluster.Opt[float64]{}
 }

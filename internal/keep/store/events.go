@@ -62,49 +62,51 @@ type EventType string
 
 // All types of events.
 const (
-	ClusterConnected   EventType = "cluster_connected"   // the first round received a response
-	ClusterUnreachable EventType = "cluster_unreachable" // no endpoint answers
-	ClusterReachable   EventType = "cluster_reachable"   // an unreachable cluster answers again
-	QuorumLost         EventType = "quorum_lost"
-	QuorumRestored     EventType = "quorum_restored"
-	ClusterReplaced    EventType = "cluster_replaced" // another cluster answers at its endpoints
-	RevisionWentBack   EventType = "revision_went_back"
-	MemberDataDiffers  EventType = "member_data_differs"
-	LeaderChanged      EventType = "leader_changed"
-	SplitBrainDetected EventType = "split_brain_detected"
-	SplitBrainCleared  EventType = "split_brain_cleared"
-	PartitionDetected  EventType = "partition_detected"
-	PartitionHealed    EventType = "partition_healed"
-	MemberAdded        EventType = "member_added"
-	MemberRemoved      EventType = "member_removed"
-	MemberPromoted     EventType = "member_promoted"
-	MemberStarted      EventType = "member_started"
-	MemberDown         EventType = "member_down"
-	MemberUp           EventType = "member_up"
-	MemberStalled      EventType = "member_stalled" // it stalled for some seconds and has recovered
-	VersionChanged     EventType = "version_changed"
-	AlarmRaised        EventType = "alarm_raised"
-	AlarmCleared       EventType = "alarm_cleared"
-	EndpointFailed     EventType = "endpoint_failed"
-	EndpointAnswers    EventType = "endpoint_answers"
-	EndpointsFound     EventType = "endpoints_found"
-	EndpointsNotFound  EventType = "endpoints_not_found"
-	KeysChanged        EventType = "keys_changed" // keys under monitoring.watch.prefixes were modified
-	KeysFell           EventType = "keys_fell"    // the number of keys fell sharply
-	AlertFiring        EventType = "alert_firing"
-	AlertResolved      EventType = "alert_resolved"
-	BenchmarkFinished  EventType = "benchmark_finished"
-	ConfigReloaded     EventType = "config_reloaded"
-	ConfigRejected     EventType = "config_rejected"
-	RemedyProposed     EventType = "remedy_proposed" // a remediation policy proposed an action
-	RemedySucceeded    EventType = "remedy_succeeded"
-	RemedyFailed       EventType = "remedy_failed"
-	LockLeftBehind     EventType = "lock_left_behind" // the operation that held the lock has probably crashed
+	ClusterConnected    EventType = "cluster_connected"   // the first round received a response
+	ClusterUnreachable  EventType = "cluster_unreachable" // no endpoint answers
+	ClusterReachable    EventType = "cluster_reachable"   // an unreachable cluster answers again
+	QuorumLost          EventType = "quorum_lost"
+	QuorumRestored      EventType = "quorum_restored"
+	ClusterReplaced     EventType = "cluster_replaced" // another cluster answers at its endpoints
+	RevisionWentBack    EventType = "revision_went_back"
+	MemberDataDiffers   EventType = "member_data_differs"
+	LeaderChanged       EventType = "leader_changed"
+	SplitBrainDetected  EventType = "split_brain_detected"
+	SplitBrainCleared   EventType = "split_brain_cleared"
+	PartitionDetected   EventType = "partition_detected"
+	PartitionHealed     EventType = "partition_healed"
+	MemberAdded         EventType = "member_added"
+	MemberRemoved       EventType = "member_removed"
+	MemberPromoted      EventType = "member_promoted"
+	MemberStarted       EventType = "member_started"
+	MemberDown          EventType = "member_down"
+	MemberUp            EventType = "member_up"
+	MemberStalled       EventType = "member_stalled" // it stalled for some seconds and has recovered
+	MemberDefragmenting EventType = "member_defragmenting"
+	MemberDefragmented  EventType = "member_defragmented"
+	VersionChanged      EventType = "version_changed"
+	AlarmRaised         EventType = "alarm_raised"
+	AlarmCleared        EventType = "alarm_cleared"
+	EndpointFailed      EventType = "endpoint_failed"
+	EndpointAnswers     EventType = "endpoint_answers"
+	EndpointsFound      EventType = "endpoints_found"
+	EndpointsNotFound   EventType = "endpoints_not_found"
+	KeysChanged         EventType = "keys_changed" // keys under monitoring.watch.prefixes were modified
+	KeysFell            EventType = "keys_fell"    // the number of keys fell sharply
+	AlertFiring         EventType = "alert_firing"
+	AlertResolved       EventType = "alert_resolved"
+	BenchmarkFinished   EventType = "benchmark_finished"
+	ConfigReloaded      EventType = "config_reloaded"
+	ConfigRejected      EventType = "config_rejected"
+	RemedyProposed      EventType = "remedy_proposed" // a remediation policy proposed an action
+	RemedySucceeded     EventType = "remedy_succeeded"
+	RemedyFailed        EventType = "remedy_failed"
+	LockLeftBehind      EventType = "lock_left_behind" // the operation that held the lock has probably crashed
 )
 
 // EventTypes lists all types of events.
 var EventTypes = []EventType{
-	RevisionWentBack, MemberDataDiffers, KeysFell,
+	RevisionWentBack, MemberDataDiffers, KeysFell, MemberDefragmenting, MemberDefragmented,
 	ClusterConnected, ClusterUnreachable, ClusterReachable, QuorumLost, QuorumRestored, ClusterReplaced, LeaderChanged, SplitBrainDetected, SplitBrainCleared,
 	PartitionDetected, PartitionHealed, MemberAdded, MemberRemoved, MemberPromoted, MemberStarted, MemberDown, MemberUp, MemberStalled, VersionChanged,
 	AlarmRaised, AlarmCleared, EndpointFailed, EndpointAnswers, EndpointsFound, EndpointsNotFound, KeysChanged, AlertFiring, AlertResolved,
@@ -208,17 +210,23 @@ func (l *Events) recordOf(e *Event) (Record, error) {
 	return NewRecord(EventKind, RecordID(e.ID)+"-"+l.processID, e.Time, e.Cluster, e.subject(), e)
 }
 
-// Add stores events and assigns their IDs.
+// Add stores events and assigns their IDs. A cluster's events have one order, by ID and by time. An event that is
+// dated before the previous one of its cluster therefore gets the time of that one.
 func (l *Events) Add(events ...Event) {
 	if l == nil || len(events) == 0 {
 		return
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.lastID = max(l.lastID, firstID(time.Now())+l.salt)
+	now := time.Now()
+	l.lastID = max(l.lastID, firstID(now)+l.salt)
 	for _, e := range events {
 		l.lastID++
 		e.ID = l.lastID
+		// A time in the future means that the clock was set back. It must not be passed on.
+		if previous := l.lastTime(e.Cluster); previous.After(e.Time) && !previous.After(now) {
+			e.Time = previous
+		}
 		l.recent.push(e)
 		if l.keeper == nil {
 			continue
@@ -229,6 +237,16 @@ func (l *Events) Add(events ...Event) {
 	}
 	close(l.changed)
 	l.changed = make(chan struct{})
+}
+
+// lastTime returns the time of a cluster's newest event, or zero. The caller must hold mu.
+func (l *Events) lastTime(name string) time.Time {
+	for i := l.recent.n - 1; i >= 0; i-- {
+		if e := l.recent.at(i); e.Cluster == name {
+			return e.Time
+		}
+	}
+	return time.Time{}
 }
 
 // EventFilter selects events. The zero filter selects all.

@@ -161,6 +161,7 @@ type Archive interface {
 	// Records returns the newest records that the filter selects, newest first.
 	Records(ctx context.Context, f RecordFilter) ([]Record, error)
 	// Periods returns what each process saw of a cluster's availability, in any order, and at least for the span.
+	// If the span begins in a gap, it includes the time before that gap.
 	Periods(ctx context.Context, s Span) (periods []cluster.Period, partial bool, err error)
 }
 

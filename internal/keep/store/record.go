@@ -60,6 +60,8 @@ type RecordFilter struct {
 	Subjects []string // subject prefixes; empty means all
 	Clusters []string // empty means all
 	Limit    int      // maximum number of records, keeping the newest
+	// OldestFirst reverses the order by time, so that Limit keeps the oldest.
+	OldestFirst bool
 }
 
 // DecodeRecords decodes the bodies of records. It skips records that cannot be decoded, such as those written by

@@ -153,7 +153,7 @@ func assemble(o Options, naming *config.Naming, stored storage) (*App, error) {
 	events := store.NewEvents(o.Events, time.Now(), stored.records)
 	a := &App{opts: o, exporter: exporter, events: events, storage: stored, startTime: time.Now(), fleet: fleet.New(fleet.Options{
 		Logger: o.Logger, Sink: probes, Events: events, Keeper: stored.points, Records: stored.records, Archive: stored.archive,
-		LocalTimeout: o.LocalTimeout, LinearizableTimeout: o.LinearizableTimeout, Throttled: o.Throttled,
+		LocalTimeout: o.LocalTimeout, LinearizableTimeout: o.LinearizableTimeout, Throttled: o.Throttled, Host: stored.host,
 	})}
 	a.naming, naming.LabelsOf = naming, a.fleet.ConfiguredLabels
 	a.benchmarks = jobs.New(o.Logger, events, a.fleet.Configs)

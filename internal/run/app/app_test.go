@@ -40,6 +40,13 @@ type scraped struct {
 // start runs an App on a free port and stops it with the test.
 func start(t *testing.T, endpoints []string, alter ...func(*Options)) *scraped {
 	t.Helper()
+	s, _ := startStoppable(t, endpoints, alter...)
+	return s
+}
+
+// startStoppable is like start, but also returns a function that stops the App earlier.
+func startStoppable(t *testing.T, endpoints []string, alter ...func(*Options)) (s *scraped, stop func()) {
+	t.Helper()
 	o := Options{
 		Access:   everybody,
 		Clusters: []config.Cluster{clusterAt("test", endpoints)},
@@ -59,13 +66,14 @@ func start(t *testing.T, endpoints []string, alter ...func(*Options)) *scraped {
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() { done <- a.Run(ctx) }()
-	t.Cleanup(func() {
+	stop = sync.OnceFunc(func() {
 		cancel()
 		if err := <-done; err != nil {
 			t.Errorf("Run: %v", err)
 		}
 	})
-	return &scraped{t, "http://" + a.Addrs()[0].String() + o.Prefix}
+	t.Cleanup(stop)
+	return &scraped{t, "http://" + a.Addrs()[0].String() + o.Prefix}, stop
 }
 
 // onNetwork puts the listeners and all clusters, also those of a reload, on the network of the test.

@@ -201,7 +201,7 @@ func TestOutageIsShownEverywhereAndSurvivesRestart(t *testing.T) {
 		time.Sleep(30 * time.Second)
 
 		first = s.availabilitySince(began)
-		s.wantOneOutage(first)
+		s.wantOneOutage(first, "Availability: 9")
 		counted := s.scrape("10")["etcd_monitor_cluster_availability_seconds_total{status=no_quorum}"]
 		if math.Abs(counted-first.Outages[0].Seconds) > 0.01 || counted < 5 || counted > 7 {
 			t.Errorf("the counter has %g s, and the API %v", counted, first.Outages)
@@ -215,7 +215,7 @@ func TestOutageIsShownEverywhereAndSurvivesRestart(t *testing.T) {
 		time.Sleep(30 * time.Second)
 
 		second := s.availabilitySince(began)
-		s.wantOneOutage(second)
+		s.wantOneOutage(second, "Availability: between 14.") // The term has changed in the gap.
 		if !second.Outages[0].Start.Equal(first.Outages[0].Start) || second.Unobserved < 500 || second.Unobserved > 550 {
 			t.Errorf("got %+v after %+v", second, first)
 		}
@@ -223,7 +223,7 @@ func TestOutageIsShownEverywhereAndSurvivesRestart(t *testing.T) {
 }
 
 // wantOneOutage checks that the status page agrees with the API.
-func (s *scraped) wantOneOutage(a listedAvailability) {
+func (s *scraped) wantOneOutage(a listedAvailability, summary string) {
 	s.t.Helper()
 	if len(a.Outages) != 1 {
 		s.t.Fatalf("got %v, want one outage", a.Outages)
@@ -243,7 +243,7 @@ func (s *scraped) wantOneOutage(a listedAvailability) {
 	etcdtest.OK(s.t, err)
 
 	clock := o.Start.Format(time.TimeOnly)
-	for _, want := range []string{clock + "</a></td><td>", ">no quorum</td>", "Availability: 9", clock + "</time>", "The quorum is lost"} {
+	for _, want := range []string{clock + "</a></td><td>", ">no quorum</td>", summary, clock + "</time>", "The quorum is lost"} {
 		if !strings.Contains(string(page), want) {
 			s.t.Errorf("the page lacks %q", want)
 		}

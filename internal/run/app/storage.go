@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"os"
 	"slices"
 	"sync"
 	"time"
@@ -23,6 +24,7 @@ type storage struct {
 	archive store.Archive // reads stored history; nil if there is none
 	points  store.Keeper  // writes samples; nil if storage is off or they are in Prometheus
 	records store.Keeper  // writes records such as events; nil if there is no database
+	host    string        // see fleet.Options.Host
 }
 
 // openStorage opens the configured storage. A file that is not writable is an error.
@@ -34,6 +36,12 @@ func openStorage(c config.Storage, naming *config.Naming, log *slog.Logger) (sto
 			return storage{}, fmt.Errorf("storage: %w", err)
 		}
 		s = storage{history: history, archive: history, points: history, records: history}
+		if isShared := c.Path == ""; isShared { // A file stays with its exporter, even if a new pod has another name.
+			if s.host, err = os.Hostname(); err != nil {
+				s.discard()
+				return storage{}, fmt.Errorf("storage: %w", err)
+			}
+		}
 		log.Info("persistent history enabled", "home", history.Name())
 	}
 	if c.Prometheus == nil {

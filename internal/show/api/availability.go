@@ -34,9 +34,11 @@ func (a *api) availability(q *apiRequest) (any, error) {
 		known("from", toUTCMillis(sum.From)),
 		known("to", toUTCMillis(sum.To)),
 		nullable("availability", sum.Ratio(), "none of this time was observed"),
+		nullable("availability_at_most", sum.BestRatio(), "none of this time was observed"),
 		known("available_seconds", seconds(sum.Available)),
 		known("unavailable_seconds", seconds(sum.Unavailable)),
 		known("unobserved_seconds", seconds(sum.Unobserved)),
+		known("gap_seconds", seconds(sum.Gaps)),
 		known("partial", partial),
 		known("outages", lists.MapNonNil(sum.Outages, outageOf)),
 	), nil

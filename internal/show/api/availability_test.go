@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
@@ -32,7 +33,8 @@ type pastExporter struct {
 	periods  []cluster.Period
 }
 
-// periodsOf reads a start and the ends of periods, such as "0 available:60", in seconds after begin.
+// periodsOf reads a start and the ends of periods, such as "0 available:60", in seconds after begin. A word such as
+// "term:2" gives the following periods a leadership.
 func periodsOf(t *testing.T, begin time.Time, text string) (periods []cluster.Period) {
 	t.Helper()
 	at := func(seconds string) time.Time {
@@ -43,27 +45,32 @@ func periodsOf(t *testing.T, begin time.Time, text string) (periods []cluster.Pe
 
 	words := strings.Fields(text)
 	from := at(words[0])
+	var leadership cluster.Leadership
 	for _, word := range words[1:] {
 		status, end, _ := strings.Cut(word, ":")
-		periods = append(periods, cluster.Period{From: from, To: at(end), Status: cluster.Availability(status)})
+		if status == "term" {
+			leadership = cluster.Leadership{Cluster: 1, Leader: 1, Term: uint64(at(end).Sub(begin).Seconds())}
+			continue
+		}
+		periods = append(periods, cluster.Period{From: from, To: at(end), Status: cluster.Availability(status), First: leadership, Last: leadership})
 		from = at(end)
 	}
 	return periods
 }
 
 // troubledHours returns three hours with two exporters, and the last hour, which is in memory. The first exporter
-// restarts during an outage. The second is cut off. From 7200 to 9000, none runs. The third, which is
-// alone, restarts just after an outage.
+// restarts during an outage. The second is cut off. From 7200 to 9000, none runs, and there is an election. The third,
+// which is alone, restarts just after an outage, without an election.
 func troubledHours(t *testing.T, begin time.Time) (past []pastExporter, recent []cluster.Period) {
 	t.Helper()
-	recent = periodsOf(t, begin, "10800 available:12000 corrupt:12090 available:14400")
+	recent = periodsOf(t, begin, "10800 term:3 available:12000 corrupt:12090 available:14400")
 	return []pastExporter{
 		{instance: "a", periods: periodsOf(t, begin, "0 available:1003 no_quorum:1009.5 available:3000 unreachable:3105")},
-		{instance: "a", periods: periodsOf(t, begin, "3120 unreachable:3300 no_quorum:3302 available:7200")},
+		{instance: "a", periods: periodsOf(t, begin, "3120 unreachable:3300 no_quorum:3302 term:2 available:7200")},
 		{instance: "b", periods: periodsOf(t, begin, "0 available:1003 no_quorum:1009.5 available:1800 unreachable:2400 available:3000 "+
-			"unreachable:3300 no_quorum:3302 available:5400 nospace:6000 unobserved:6300 available:7200")},
-		{instance: "c", periods: periodsOf(t, begin, "9000 available:9600 unobserved:9900 available:10010 nospace:10030 available:10050")},
-		{instance: "c", periods: periodsOf(t, begin, "10060 available:10800")},
+			"unreachable:3300 no_quorum:3302 term:2 available:5400 nospace:6000 unobserved:6300 available:7200")},
+		{instance: "c", periods: periodsOf(t, begin, "9000 term:3 available:9600 unobserved:9900 available:10010 nospace:10030 available:10050")},
+		{instance: "c", periods: periodsOf(t, begin, "10060 term:3 available:10800")},
 		{instance: "d", periods: recent},
 	}, recent
 }
@@ -71,9 +78,11 @@ func troubledHours(t *testing.T, begin time.Time) (past []pastExporter, recent [
 type availabilityResponse struct {
 	From, To    time.Time
 	Ratio       *float64 `json:"availability"`
+	AtMost      *float64 `json:"availability_at_most"`
 	Available   float64  `json:"available_seconds"`
 	Unavailable float64  `json:"unavailable_seconds"`
 	Unobserved  float64  `json:"unobserved_seconds"`
+	Gaps        float64  `json:"gap_seconds"`
 	Partial     bool
 	Outages     []outage
 }
@@ -97,6 +106,9 @@ func availabilityAt(t *testing.T, h http.Handler, from, to time.Time) (a availab
 
 func describeAvailability(a *availabilityResponse, begin time.Time) string {
 	text := fmt.Sprintf("%g up, %g down", math.Round(10*a.Available)/10, math.Round(10*a.Unavailable)/10)
+	if a.Gaps > 0 {
+		text += fmt.Sprintf(", %.0f in doubt", a.Gaps)
+	}
 	for _, o := range a.Outages {
 		text += fmt.Sprintf(", %.1f+%.1f %v", o.Start.Sub(begin).Seconds(), o.Seconds, o.Causes)
 	}
@@ -129,11 +141,12 @@ func TestEveryHistoryStoreGivesSameOutages(t *testing.T) {
 				from, to time.Duration
 				want     string
 			}{
-				{from: 0, to: 4 * time.Hour, want: "11871.5 up, 418.5 down, " + outages},
-				{from: -24 * time.Hour, to: 9 * time.Hour, want: "11871.5 up, 418.5 down, " + outages},
-				{from: -7 * 24 * time.Hour, to: 4 * time.Hour, want: "11871.5 up, 418.5 down, " + outages},
+				{from: 0, to: 4 * time.Hour, want: "11871.5 up, 418.5 down, 1800 in doubt, " + outages},
+				{from: -24 * time.Hour, to: 9 * time.Hour, want: "11871.5 up, 418.5 down, 1800 in doubt, " + outages},
+				{from: -7 * 24 * time.Hour, to: 4 * time.Hour, want: "11871.5 up, 418.5 down, 1800 in doubt, " + outages},
 				{from: 16 * time.Minute, to: 18 * time.Minute, want: "113.5 up, 6.5 down, 1003.0+6.5 [no_quorum]"},
-				{from: 121 * time.Minute, to: 149 * time.Minute, want: "0 up, 0 down"},
+				{from: 121 * time.Minute, to: 149 * time.Minute, want: "0 up, 0 down, 1680 in doubt"},
+				{from: 140 * time.Minute, to: 160 * time.Minute, want: "600 up, 0 down, 600 in doubt"},
 			} {
 				a := availabilityAt(t, h, begin.Add(c.from), begin.Add(c.to))
 				if got := describeAvailability(&a, begin); got != c.want || a.Partial {
@@ -187,6 +200,11 @@ func scrapesOf(past []pastExporter) string {
 					}
 				}
 
+				isCurrent := func(p cluster.Period) bool { return p.From.Before(at) && !p.To.Before(at) }
+				if term := lists.First(e.periods, isCurrent).Last.Term; term > 0 && status == cluster.Available {
+					fmt.Fprintf(&text, "%s{cluster=\"lab\",instance=%q} %d %d\n", store.TermMetric, e.instance, term, at.Unix())
+				}
+
 				const line = "etcd_monitor_cluster_availability_%s{cluster=\"lab\",instance=%q,status=%q} %f %d\n"
 				fmt.Fprintf(&text, line, "seconds_total", e.instance, status, total.Length.Seconds(), at.Unix())
 				if !total.Last.IsZero() {
@@ -217,6 +235,52 @@ func TestAvailabilityFromMemory(t *testing.T) {
 	o.Archive = archived{err: errors.New("the database is down")}
 	if a := availabilityAt(t, forEverybody(newAPI(o)), begin.Add(time.Second), begin.Add(time.Minute)); a.Available != 59 {
 		t.Errorf("while the database is down: %+v", a)
+	}
+}
+
+func TestGapsNeverFlatter(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		stored []string
+		recent string
+		want   string
+	}{
+		"no election":           {stored: []string{"0 term:2 available:40"}, recent: "60 term:2 available:100", want: "80 up, 0 down"},
+		"an election":           {stored: []string{"0 term:2 available:40"}, recent: "60 term:3 available:100", want: "80 up, 0 down, 20 in doubt"},
+		"unknown leaders":       {stored: []string{"0 available:40"}, recent: "60 available:100", want: "80 up, 0 down, 20 in doubt"},
+		"a slow first login":    {stored: []string{"0 term:2 available:40"}, recent: "60 unobserved:62 term:2 available:100", want: "78 up, 0 down"},
+		"nothing judged since":  {stored: []string{"0 term:2 available:40"}, recent: "60 unobserved:100", want: "40 up, 0 down, 20 in doubt"},
+		"nothing judged before": {stored: []string{"0 unobserved:40"}, recent: "60 term:2 available:100", want: "40 up, 0 down"},
+		"another exporter": {
+			stored: []string{"0 term:2 available:40", "30 term:2 available:70"}, recent: "60 term:3 available:100", want: "100 up, 0 down",
+		},
+		"an outage on one side": {
+			stored: []string{"0 term:2 available:40"}, recent: "60 term:2 nospace:100", want: "40 up, 40 down, 20 in doubt, 60.0+40.0 [nospace]",
+		},
+		"an outage on both sides": {
+			stored: []string{"0 no_quorum:40"}, recent: "60 no_quorum:100", want: "0 up, 80 down, 20 in doubt, 0.0+100.0 [no_quorum]",
+		},
+		"outages around a long gap": {
+			stored: []string{"0 no_quorum:40"}, recent: "640 no_quorum:650",
+			want: "0 up, 50 down, 600 in doubt, 0.0+40.0 [no_quorum], 640.0+10.0 [no_quorum]",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			begin := time.Now().Add(-time.Hour).Truncate(time.Second)
+			var past []pastExporter
+			for i, text := range c.stored {
+				past = append(past, pastExporter{instance: fmt.Sprint(i), periods: periodsOf(t, begin, text)})
+			}
+			o := options(t, &stub{views: []fleet.View{named("lab")}, periods: periodsOf(t, begin, c.recent)})
+			o.Archive = databaseWithPeriods(t, config.Storage{Path: filepath.Join(t.TempDir(), "history.db")}, past)
+
+			a := availabilityAt(t, forEverybody(newAPI(o)), begin.Add(-time.Minute), begin.Add(time.Hour))
+			total := a.Available + a.Unavailable + a.Gaps
+			if got := describeAvailability(&a, begin); got != c.want || *a.Ratio != a.Available/total || *a.AtMost != (a.Available+a.Gaps)/total {
+				t.Errorf("got %s, from %g to %g\nwant %s", got, *a.Ratio, *a.AtMost, c.want)
+			}
+		})
 	}
 }
 

@@ -19,6 +19,8 @@ const (
 	minPeriodStep = 5 * time.Second
 	// maxRestartsRead limits the queries of one call to Periods.
 	maxRestartsRead = 100
+	// maxGapSearch is how far before a span Periods looks for the start of a gap in which the span begins.
+	maxGapSearch = 7 * 24 * time.Hour
 )
 
 // Periods implements store.Archive. Between two steps, an exporter's counter gives the length of an outage, and its
@@ -28,6 +30,13 @@ func (r *Reader) Periods(ctx context.Context, s store.Span) (periods []cluster.P
 	defer cancel()
 	server := &compatClient{reader: r}
 	periods, restarts, err := r.readPeriods(ctx, server, s)
+
+	reachesBack := slices.ContainsFunc(periods, func(p cluster.Period) bool { return !p.From.After(s.From) })
+	if err == nil && !reachesBack {
+		var before []cluster.Period
+		before, _, err = r.readPeriods(ctx, server, store.Span{Cluster: s.Cluster, From: s.From.Add(-maxGapSearch), To: s.From})
+		periods = append(periods, slices.DeleteFunc(before, func(p cluster.Period) bool { return p.To.After(s.From) })...)
+	}
 
 	// A step in which an exporter restarted shows only the new process, so read it again, more closely.
 	omitted := max(len(restarts)-maxRestartsRead, 0)
@@ -49,7 +58,7 @@ func (r *Reader) readPeriods(ctx context.Context, server *compatClient, s store.
 	s = s.InWholeSteps(step)
 
 	scrapes := scrapesByExporter{}
-	for _, name := range []string{store.SecondsMetric, store.LastMetric} {
+	for _, name := range []string{store.SecondsMetric, store.LastMetric, store.TermMetric} {
 		query := fmt.Sprintf("last_over_time(%s%s[%s]) > 0", name, r.naming.Selector(s.Cluster), model.Duration(step))
 		matrix, err := server.query(ctx, query, s, step)
 		if err != nil {
@@ -62,11 +71,24 @@ func (r *Reader) readPeriods(ctx context.Context, server *compatClient, s store.
 	for _, byTime := range scrapes {
 		var before cluster.Totals
 		for _, at := range slices.Sorted(maps.Keys(byTime)) {
-			after := *byTime[at]
-			if start, _ := extent(after); step > minPeriodStep && start.After(at.Time().Add(-step)) {
+			after := byTime[at]
+			start, _ := extent(after.totals)
+			readAgain := step > minPeriodStep && start.After(at.Time().Add(-step))
+			if readAgain {
 				restartedAt[at] = true
 			}
-			periods, before = append(periods, periodsBetween(before, after, s.From)...), after
+
+			// The term is that at the end of the step. The closer reading has the one just after a restart.
+			for _, p := range periodsBetween(before, after.totals, s.From) {
+				p.Last.Term = after.term
+				if !readAgain {
+					p.First.Term = after.term
+				}
+				periods = append(periods, p)
+			}
+			if !start.IsZero() {
+				before = after.totals
+			}
 		}
 	}
 
@@ -76,13 +98,19 @@ func (r *Reader) readPeriods(ctx context.Context, server *compatClient, s store.
 	return periods, restarts, nil
 }
 
-// scrapesByExporter holds the totals that each exporter reported at each step.
-type scrapesByExporter map[model.Fingerprint]map[model.Time]*cluster.Totals
+// scrape is what an exporter reported at one step.
+type scrape struct {
+	totals cluster.Totals
+	term   uint64 // 0 if it confirmed no leader
+}
+
+// scrapesByExporter holds each exporter's scrapes by their step.
+type scrapesByExporter map[model.Fingerprint]map[model.Time]*scrape
 
 func (all scrapesByExporter) add(name string, matrix model.Matrix) {
 	for _, series := range matrix {
 		i := slices.Index(cluster.Availabilities[:], cluster.Availability(series.Metric["status"]))
-		if i < 0 {
+		if i < 0 && name != store.TermMetric {
 			continue
 		}
 
@@ -90,18 +118,22 @@ func (all scrapesByExporter) add(name string, matrix model.Matrix) {
 		delete(series.Metric, model.MetricNameLabel)
 		exporter := series.Metric.Fingerprint()
 		if all[exporter] == nil {
-			all[exporter] = map[model.Time]*cluster.Totals{}
+			all[exporter] = map[model.Time]*scrape{}
 		}
 
 		for _, v := range series.Values {
 			if all[exporter][v.Timestamp] == nil {
-				all[exporter][v.Timestamp] = &cluster.Totals{}
+				all[exporter][v.Timestamp] = &scrape{}
 			}
-			total, value := &all[exporter][v.Timestamp][i], time.Duration(float64(v.Value)*float64(time.Second))
-			if name == store.SecondsMetric {
-				total.Length = value
-			} else {
-				total.Last = time.Unix(0, 0).Add(value)
+
+			s, seconds := all[exporter][v.Timestamp], time.Duration(float64(v.Value)*float64(time.Second))
+			switch name {
+			case store.SecondsMetric:
+				s.totals[i].Length = seconds
+			case store.LastMetric:
+				s.totals[i].Last = time.Unix(0, 0).Add(seconds)
+			case store.TermMetric:
+				s.term = uint64(v.Value)
 			}
 		}
 	}

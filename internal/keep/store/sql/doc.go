@@ -16,6 +16,6 @@
 //	etcd_points         their values at each point in time, kept for two days
 //	etcd_sums_60 ...    rollups of those values per minute, hour and day; see store.Sum
 //	etcd_unsummed       the steps that must be rolled up, for the first time or after late points
-//	etcd_records        events, alerts, changes, benchmarks, backups and revision marks, as JSON
+//	etcd_records        events, alerts, changes, benchmarks, backups, periods, marks and memories, as JSON
 //	etcd_schema         the version of this schema
 package sql

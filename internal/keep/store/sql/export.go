@@ -116,8 +116,9 @@ func (h *History) export(ctx context.Context, write func(*line) error) error {
 	r := line{Format: formatVersion}
 	var at int64
 	var body []byte
-	const query = `SELECT kind, id, at, cluster, subject, source, body FROM etcd_records WHERE kind <> $1 ORDER BY kind, at, id`
-	return forEachRow(ctx, h.db, query, []any{string(store.MarkKind)}, []any{&r.Kind, &r.ID, &at, &r.Cluster, &r.Subject, &r.Source, &body}, func() error {
+	const query = `SELECT kind, id, at, cluster, subject, source, body FROM etcd_records WHERE kind NOT IN ($1, $2) ORDER BY kind, at, id`
+	currentState := []any{string(store.MarkKind), string(store.MemoryKind)}
+	return forEachRow(ctx, h.db, query, currentState, []any{&r.Kind, &r.ID, &at, &r.Cluster, &r.Subject, &r.Source, &body}, func() error {
 		r.Time, r.Body = time.UnixMilli(at).UTC(), body
 		return write(&r)
 	})

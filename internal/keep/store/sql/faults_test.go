@@ -232,6 +232,23 @@ func TestQueueingPointsNeverBlocksOnDatabase(t *testing.T) {
 	})
 }
 
+func TestLockedFileDoesNotDelayTheStart(t *testing.T) {
+	c := settings(filepath.Join(t.TempDir(), "history.db"), nil)
+	lock, err := open(t, c).db.BeginTx(t.Context(), nil)
+	ok(t, err)
+
+	h, err := New(c, slog.New(slog.DiscardHandler))
+	ok(t, err)
+	if isStillTrying := !h.connecting.TryLock(); !isStillTrying {
+		h.connecting.Unlock()
+		t.Error("New has waited for the lock")
+	}
+
+	ok(t, lock.Rollback())
+	ok(t, h.Open(t.Context()))
+	ok(t, h.Close())
+}
+
 // TestWritesResumeAfterTablesAreDropped: a database that was restored from an old backup, or is
 // empty, gets new history under the right names.
 func TestWritesResumeAfterTablesAreDropped(t *testing.T) {

@@ -24,7 +24,8 @@ const (
 	maxQueuedPoints      = 100_000
 	maxQueuedRecordBytes = 16 << 20 // maximum size of the records in the queue, in bytes
 
-	writeTimeout    = 30 * time.Second // for one batch
+	maxOpenWait     = 250 * time.Millisecond // how long New waits for a file
+	writeTimeout    = 30 * time.Second       // for one batch
 	readTimeout     = 20 * time.Second
 	shutdownTimeout = 5 * time.Second // for writing the rest of the queue when the process stops
 	maxBackoff      = time.Minute     // longest delay between retries
@@ -34,12 +35,14 @@ const (
 // History stores history in an SQL database. It implements store.Keeper and store.Archive, and is safe for
 // concurrent use.
 type History struct {
-	config    config.Storage
-	log       *slog.Logger
-	db        *sql.DB
-	levels    []rollupLevel
-	processID string        // identifies this process among those that write to the same database
-	wake      chan struct{} // wakes the writer
+	config     config.Storage
+	log        *slog.Logger
+	db         *sql.DB
+	levels     []rollupLevel
+	processID  string         // identifies this process among those that write to the same database
+	wake       chan struct{}  // wakes the writer
+	opener     sync.WaitGroup // the first attempt to open a file
+	connecting sync.Mutex     // held by connect, so that only one attempt runs at a time
 
 	mu            sync.Mutex // guards the fields below
 	engine        engine     // nil until the first successful connection
@@ -54,9 +57,10 @@ type History struct {
 	queueShrank   chan struct{} // closed and replaced when the queue gets shorter
 
 	// Only the writer uses the fields below.
-	seriesIDs    map[seriesKey]int64       // cache of series IDs
-	failingSince map[pendingStep]time.Time // when the rollup of a step first failed
-	gapsMarked   bool                      // markGaps has succeeded
+	seriesIDs     map[seriesKey]int64       // cache of series IDs
+	failingSince  map[pendingStep]time.Time // when the rollup of a step first failed
+	processStarts map[string]int64          // when this process and those in an import started, in milliseconds
+	gapsMarked    bool                      // markGaps has succeeded
 }
 
 // pointRow is a row of etcd_points: the values of a cluster or a member at one time.
@@ -82,6 +86,7 @@ func New(c config.Storage, log *slog.Logger) (*History, error) {
 		lastSlots: map[string]int64{}, queueShrank: make(chan struct{}), seriesIDs: map[seriesKey]int64{}, failingSince: map[pendingStep]time.Time{},
 		stats: store.Stats{Written: map[string]uint64{}, Dropped: map[string]uint64{}, Free: -1},
 	}
+	h.processStarts = map[string]int64{h.processID: time.Now().UnixMilli()}
 	h.points = queue[pointRow]{capacity: maxQueuedPoints, size: func(*pointRow) int { return 1 }, drop: func(*pointRow) { h.countDropped(store.PointKind) }}
 	h.records = queue[record]{
 		capacity: maxQueuedRecordBytes, size: func(r *record) int { return len(r.Body) + 256 }, drop: func(r *record) { h.countDropped(r.Kind) },
@@ -100,9 +105,15 @@ func New(c config.Storage, log *slog.Logger) (*History, error) {
 		return nil, err
 	}
 
-	ctx, cancel := context.WithTimeout(context.Background(), writeTimeout)
-	defer cancel()
-	_ = h.connect(ctx) // Run tries again, and reports the error
+	// A file that is locked, or on a disk that hangs, must not delay the start.
+	opening, opened := context.WithTimeout(context.Background(), maxOpenWait)
+	h.opener.Go(func() {
+		defer opened()
+		ctx, cancel := context.WithTimeout(context.Background(), writeTimeout)
+		defer cancel()
+		_ = h.connect(ctx) // Run tries again, and reports the error
+	})
+	<-opening.Done()
 	return h, nil
 }
 
@@ -121,6 +132,8 @@ func (h *History) countDropped(kind store.Kind) {
 // connect determines the type of the database and upgrades its tables to our
 // version.
 func (h *History) connect(ctx context.Context) error {
+	h.connecting.Lock()
+	defer h.connecting.Unlock()
 	if _, ok := h.connected(); ok {
 		return nil
 	}
@@ -176,7 +189,7 @@ func (h *History) Keep(records ...store.Record) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, r := range records {
-		if r.Kind == store.MarkKind || r.Kind == store.PeriodKind {
+		if r.Kind == store.MarkKind || r.Kind == store.MemoryKind || r.Kind == store.PeriodKind {
 			h.keepMark(r)
 			continue
 		}
@@ -220,8 +233,11 @@ func (h *History) Commit(ctx context.Context, records ...store.Record) error {
 	return nil
 }
 
-// Close closes a History whose Run was never called.
-func (h *History) Close() error { return h.db.Close() }
+// Close closes a History. Run does that itself.
+func (h *History) Close() error {
+	h.opener.Wait()
+	return h.db.Close()
+}
 
 // Flush waits until everything that was queued before the call is written or
 // dropped.
@@ -259,7 +275,7 @@ func (h *History) Stats() store.Stats {
 // the remainder and closes the database.
 func (h *History) Run(ctx context.Context) {
 	defer func() {
-		if err := h.db.Close(); err != nil {
+		if err := h.Close(); err != nil {
 			h.log.Warn("cannot close the history database", "err", err)
 		}
 	}()

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -210,6 +211,30 @@ func TestTwoProcessesStoreEachRowOnce(t *testing.T) {
 	}
 	onEachDatabase(t, test)
 	t.Run("pgbouncer", func(t *testing.T) { test(t, settings("", pooled(t))) })
+}
+
+func TestEventThatRecursAfterARestartIsNoCopy(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := settings(filepath.Join(t.TempDir(), "history.db"), nil)
+		var h *History
+		for id := range 2 {
+			h = open(t, c)
+			event, err := store.NewRecord(store.EventKind, fmt.Sprint(id), time.Now(), "east", "member_down one", store.Event{Type: store.MemberDown})
+			ok(t, err)
+			h.Keep(event)
+			ok(t, h.write(t.Context()))
+			time.Sleep(10 * time.Second)
+		}
+
+		var export bytes.Buffer
+		ok(t, h.Export(t.Context(), &export, JSONLines))
+		imported := open(t, settings(filepath.Join(t.TempDir(), "imported.db"), nil))
+		_, err := imported.Import(t.Context(), &export)
+		ok(t, err)
+		if n := number(t, imported.db, `SELECT count(*) FROM etcd_records`); n != 2 {
+			t.Errorf("%d of two events are left", n)
+		}
+	})
 }
 
 // TestOnlyIdenticalEventsAreDeduplicated: an event that two processes both see is stored once. Distinct

@@ -190,6 +190,6 @@ func (h *History) recordRetentions() map[store.Kind]time.Duration {
 	return map[store.Kind]time.Duration{
 		store.EventKind: h.config.Events, store.AlertKind: h.config.Alerts, store.ChangeKind: h.config.Audit,
 		store.BenchmarkKind: h.config.Benchmarks, store.BackupKind: h.config.Backups, store.MarkKind: markRetention,
-		store.PeriodKind: h.config.Metrics,
+		store.MemoryKind: markRetention, store.PeriodKind: h.config.Metrics,
 	}
 }

@@ -15,17 +15,17 @@ const (
 	// minMarkInterval is the minimum time between two writes triggered by revision marks alone. In a busy fleet the
 	// marks change in every round, so a mark that arrives sooner waits for the next write.
 	minMarkInterval = time.Second
-	// markRetention is how long the mark of a cluster is kept after its last update, so that the marks of
+	// markRetention is how long the mark or the memory of a cluster is kept after its last update, so that those of
 	// unmonitored clusters eventually expire.
 	markRetention = 365 * 24 * time.Hour
 	// maxWaitingPeriods limits the memory that an unstable cluster takes while the database is down.
 	maxWaitingPeriods = 10_000
 )
 
-// pendingMarks holds the records that each round renews: revision marks, and periods of availability. They are kept
-// out of the record queue, where they would evict events while the database is down.
+// pendingMarks holds the records that each round renews: revision marks, memories and periods of availability.
+// They are kept out of the record queue, where they would evict events while the database is down.
 type pendingMarks struct {
-	waiting  map[string]store.Record // the newest version of each record, by its ID
+	waiting  map[string]store.Record // the newest version of each record, by its kind and ID
 	lastWake time.Time               // when a mark last woke the writer
 }
 
@@ -34,13 +34,16 @@ func (h *History) keepMark(r store.Record) {
 	if h.marks.waiting == nil {
 		h.marks.waiting = map[string]store.Record{}
 	}
-	if _, replaces := h.marks.waiting[r.ID]; !replaces && r.Kind == store.PeriodKind && len(h.marks.waiting) >= maxWaitingPeriods {
+	key := string(r.Kind) + " " + r.ID
+	if _, replaces := h.marks.waiting[key]; !replaces && r.Kind == store.PeriodKind && len(h.marks.waiting) >= maxWaitingPeriods {
 		h.countDropped(r.Kind)
 		return
 	}
-	h.marks.waiting[r.ID] = r
+	h.marks.waiting[key] = r
 
-	if r.Kind == store.MarkKind && time.Since(h.marks.lastWake) >= minMarkInterval {
+	// A memory changes rarely, but often just before its host fails too.
+	isMarkDue := r.Kind == store.MarkKind && time.Since(h.marks.lastWake) >= minMarkInterval
+	if isMarkDue || r.Kind == store.MemoryKind {
 		h.marks.lastWake = time.Now()
 		background.Wake(h.wake)
 	}

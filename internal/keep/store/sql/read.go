@@ -180,13 +180,42 @@ func (h *History) Records(ctx context.Context, f store.RecordFilter) ([]store.Re
 	return records, err
 }
 
-// maxPeriods limits the memory of one call to Periods. Beyond it, the oldest periods are left out.
+// maxPeriods limits the memory of each query in Periods. Beyond it, a span's oldest periods are left out.
 const maxPeriods = 10_000
 
-// Periods implements store.Archive.
+// Periods implements store.Archive. A record has the time at which its period ends, so the last periods of a span
+// are among the first records after it.
 func (h *History) Periods(ctx context.Context, s store.Span) (periods []cluster.Period, partial bool, err error) {
-	records, err := h.Records(ctx, store.RecordFilter{Kind: store.PeriodKind, Clusters: []string{s.Cluster}, Since: s.From, Limit: maxPeriods})
-	return store.DecodeRecords[cluster.Period](records), len(records) == maxPeriods, err
+	var records []store.Record
+	read := func(f store.RecordFilter) error {
+		f.Kind, f.Clusters = store.PeriodKind, []string{s.Cluster}
+		found, err := h.Records(ctx, f)
+		records = append(records, found...)
+		return err
+	}
+
+	if err := read(store.RecordFilter{Since: s.From, Before: s.To, Limit: maxPeriods}); err != nil {
+		return nil, false, err
+	}
+	partial = len(records) == maxPeriods
+
+	if err := read(store.RecordFilter{Since: s.To, OldestFirst: true, Limit: maxPeriods}); err != nil {
+		return nil, false, err
+	}
+	if !partial { // Otherwise, the periods that were left out would look like a gap.
+		err = read(store.RecordFilter{Before: s.From, Subjects: judgedStatuses(), Limit: 1})
+	}
+	return store.DecodePeriods(records), partial, err
+}
+
+// judgedStatuses returns the subjects of the periods that can be a side of a gap.
+func judgedStatuses() (subjects []string) {
+	for _, status := range cluster.Availabilities {
+		if status != cluster.Unobserved {
+			subjects = append(subjects, string(status))
+		}
+	}
+	return subjects
 }
 
 // recordsQuery returns the query for the records that f selects, and its arguments.
@@ -232,6 +261,8 @@ func recordsQuery(f store.RecordFilter) (query string, args bindArgs) {
 		query += " ORDER BY id"
 	case f.BelowID != "":
 		query += " ORDER BY id DESC"
+	case f.OldestFirst:
+		query += " ORDER BY at, id"
 	default:
 		query += " ORDER BY at DESC, id DESC"
 	}

@@ -3,14 +3,18 @@ package sql
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/storedtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
@@ -96,4 +100,25 @@ func read(t *testing.T, file string) []byte {
 	text, err := os.ReadFile(file)
 	ok(t, err)
 	return text
+}
+
+// These are rows as 1.9.0 has written them.
+func TestStoredPeriodsWithoutLeadershipLeaveTheirGapsOut(t *testing.T) {
+	h := open(t, settings(filepath.Join(t.TempDir(), "history.db"), nil))
+	begin := time.Now().Add(-time.Hour).Truncate(time.Second).UTC()
+	at := func(minute time.Duration) string { return begin.Add(minute * time.Minute).Format(time.RFC3339) }
+	for _, minute := range []time.Duration{0, 2} {
+		const row = `{"kind":"availability","time":%[2]q,"cluster":"lab","id":%[1]q,"subject":"available",` +
+			`"body":{"from":%[1]q,"to":%[2]q,"status":"available"},"source":"a","format":2}`
+		_, err := h.Import(t.Context(), strings.NewReader(fmt.Sprintf(row, at(minute), at(minute+1))))
+		ok(t, err)
+	}
+
+	leadership, end := cluster.Leadership{Cluster: 1, Leader: 1, Term: 2}, begin.Add(5*time.Minute)
+	recent := []cluster.Period{{From: begin.Add(4 * time.Minute), To: end, Status: cluster.Available, First: leadership, Last: leadership}}
+	earlier, _, err := store.EarlierPeriods(t.Context(), h, store.Span{Cluster: "lab", From: begin, To: end}, recent)
+	ok(t, err)
+	if a := store.AvailabilityOf(earlier, recent, begin, end); a.Available != 3*time.Minute || a.Gaps != 0 {
+		t.Errorf("got %+v", a)
+	}
 }

@@ -42,11 +42,7 @@ func (p *pages) availability(name string, span window, stored *storedEvents) sto
 }
 
 func availabilityPartOf(a store.Availability, partial bool, now time.Time) availabilityPart {
-	part := availabilityPart{Text: "Availability is unknown, because none of this time was observed."}
-	if ratio, known := a.Ratio().Get(); known {
-		unobserved := 1 - float64(a.Available+a.Unavailable)/float64(a.Available+a.Unavailable+a.Unobserved)
-		part.Text = fmt.Sprintf("Availability: %s of the observed time. Unobserved: %s.", preciseShare(ratio), preciseShare(unobserved))
-	}
+	part := availabilityPart{Text: describeAvailability(&a)}
 
 	hidden := max(len(a.Outages)-maxShownOutages, 0)
 	for _, o := range slices.Backward(a.Outages[hidden:]) {
@@ -60,6 +56,21 @@ func availabilityPartOf(a store.Availability, partial bool, now time.Time) avail
 		part.Note = "Not listed: " + display.Count(hidden, "earlier outage") + ". To see them, select their time in a chart."
 	}
 	return part
+}
+
+// describeAvailability gives the share of the available time, or both ends of its range.
+func describeAvailability(a *store.Availability) string {
+	ratio, known := a.Ratio().Get()
+	if !known {
+		return "Availability is unknown, because none of this time was observed."
+	}
+
+	unobserved := preciseShare(1 - float64(a.Available+a.Unavailable)/float64(a.Available+a.Unavailable+a.Unobserved))
+	if best, known := a.BestRatio().Get(); known && a.Gaps > 0 {
+		return fmt.Sprintf("Availability: between %s and %s, because there may have been an outage during %s without any exporter. Unobserved: %s.",
+			preciseShare(ratio), preciseShare(best), display.Duration(a.Gaps), unobserved)
+	}
+	return fmt.Sprintf("Availability: %s of the observed time. Unobserved: %s.", preciseShare(ratio), unobserved)
 }
 
 func outageRowOf(o store.Outage, now time.Time) outageRow {

@@ -1,0 +1,300 @@
+package observe
+
+// This file lets an Observer go on where the previous process stopped. A memory only says where to ask, and whose
+// failure it is if nobody responds there. Answers replace it piece by piece.
+//
+// The configured endpoints are always asked first. The remembered member list is used only if they return none, and
+// then passes through the same checks as any other, so it leads no credentials anywhere that a list could not.
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+)
+
+// recollection is the part of a memory that no answer has replaced yet. The zero value is empty. Rounds share it,
+// so its slice and its map are never modified.
+type recollection struct {
+	cluster cluster.ID
+	list    []cluster.ListedMember // nil once a member with a quorum has returned a list
+	// addresses has those at which the member has not identified itself to this process.
+	addresses map[memberURL]addressState
+}
+
+type addressState int
+
+const (
+	expected addressState = iota + 1 // a failure here counts against the member
+	lost                             // the memory has proved wrong, so only a member list can lead here again
+)
+
+func (r *recollection) expects(key memberURL) bool { return r.addresses[key] == expected }
+
+// memberAt returns the member that is expected at an address, or the zero value.
+func (r *recollection) memberAt(url string) cluster.Identity {
+	for key, state := range r.addresses {
+		if key.url == url && state == expected {
+			return cluster.Identity{Cluster: r.cluster, Member: key.member}
+		}
+	}
+	return cluster.Identity{}
+}
+
+// membersToAsk returns the remembered list, with only those client URLs at which the members have responded.
+// It returns nothing if main, the cluster that responds at the configured endpoints, is another one.
+func (r *recollection) membersToAsk(main cluster.ID) []cluster.ListedMember {
+	if main != 0 && main != r.cluster {
+		return nil
+	}
+
+	return lists.Map(r.list, func(m cluster.ListedMember) cluster.ListedMember {
+		var urls []string
+		for key, state := range r.addresses {
+			if key.member == m.ID && state == expected && m.Advertises(key.url) {
+				urls = append(urls, key.url)
+			}
+		}
+		m.ClientURLs = slices.Sorted(slices.Values(urls))
+		return m
+	})
+}
+
+// isRefutedBy reports whether another cluster has responded at a configured endpoint. Once the remembered cluster
+// has confirmed its quorum to this process, that is a split brain instead.
+func (r *recollection) isRefutedBy(a cluster.Answer) bool {
+	id := a.Identity().Cluster
+	return r.list != nil && a.Configured && id != 0 && id != r.cluster
+}
+
+// isFromStranger reports whether somebody else has responded at a remembered address that is not configured.
+// A server that rejects us, or that we do not trust, does not say who it is. It counts as a stranger only as long
+// as memory is the reason to ask it, because otherwise the user must learn of that failure.
+func (r *recollection) isFromStranger(a cluster.Answer) bool {
+	state := r.addresses[memberURL{a.Wanted, a.Endpoint}]
+	id, failure := a.Identity(), a.StatusFailure
+	switch {
+	case state == 0:
+		return false
+	case id.Member != 0:
+		return id.Cluster != r.cluster
+	case failure == nil:
+		return false
+	}
+
+	rejectsLogin := failure.Reason == cluster.ReasonAuth && failure.Login == 0
+	isNotTrusted := failure.Reason.TLS() && failure.Reason != cluster.ReasonTLSExpired
+	return failure.Reason == cluster.ReasonWrongMember || (state == expected && (rejectsLogin || isNotTrusted))
+}
+
+// applyTo adds what is remembered to an observation, and removes the answers to which memory has wrongly led.
+func (r *recollection) applyTo(obs cluster.Observation) cluster.Observation {
+	if slices.ContainsFunc(obs.Answers, r.isRefutedBy) {
+		obs.Answers = slices.DeleteFunc(obs.Answers, func(a cluster.Answer) bool {
+			id := a.Identity().Cluster
+			isSilentAndRemembered := id == 0 && r.expects(memberURL{a.Wanted, a.Endpoint})
+			return !a.Configured && (id == r.cluster || isSilentAndRemembered)
+		})
+		return obs
+	}
+
+	if obs.Remembered == nil {
+		obs.Remembered = r.list
+	}
+	obs.Answers = slices.DeleteFunc(obs.Answers, r.isFromStranger)
+	for i := range obs.Answers {
+		a := &obs.Answers[i]
+		if isUnidentified := a.Last.Member == 0 && a.Identity().Member == 0 && !a.Balanced; isUnidentified {
+			a.Last = r.memberAt(a.Endpoint)
+		}
+	}
+	return obs
+}
+
+// Recall makes the next rounds use a memory. It does nothing if a member has already returned a member list.
+func (o *Observer) Recall(m cluster.Memory) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.peers != nil || len(m.Members) == 0 {
+		return
+	}
+
+	o.recalled = recollection{cluster: m.Cluster, list: m.List(), addresses: map[memberURL]addressState{}}
+	o.peers, o.peersCluster = o.recalled.list, m.Cluster
+
+	usesServiceDiscovery := len(o.opts.Cluster.Endpoints) == 0
+	for _, member := range m.Members {
+		for _, u := range slices.Concat(member.Configured, member.Advertised) {
+			o.recalled.addresses[memberURL{member.ID, u}] = expected
+		}
+		if !usesServiceDiscovery {
+			continue
+		}
+		for _, u := range member.Configured { // It may list only the members that are running; see dropped.go.
+			o.lastAddresses[memberURL{member.ID, u}] = &lastAddress{cluster: m.Cluster, clientURLs: member.ClientURLs, configuredAt: time.Now()}
+		}
+	}
+}
+
+// DropMemory forgets whatever is known only from Recall.
+func (o *Observer) DropMemory() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.dropMemory()
+}
+
+// dropMemory implements DropMemory. The caller must hold o.mu.
+func (o *Observer) dropMemory() {
+	for key := range o.recalled.addresses {
+		o.stopAsking(key)
+		delete(o.lastAddresses, key)
+	}
+	if o.recalled.list != nil && o.peersCluster == o.recalled.cluster {
+		o.peers, o.peersCluster = nil, 0
+	}
+	o.recalled = recollection{}
+}
+
+// stopAsking closes the discovered endpoint for an address, and forgets that the member has responded there.
+// The caller must hold o.mu.
+func (o *Observer) stopAsking(key memberURL) {
+	delete(o.searches, key)
+	o.endpoints = slices.DeleteFunc(o.endpoints, func(e *endpoint) bool {
+		matches := e.expectedMember == key.member && e.URL == key.url
+		if matches {
+			o.retire(e)
+		}
+		return matches
+	})
+}
+
+// updateRecollection drops what a round's answers have replaced. The caller must hold r.mu and o.mu.
+func (o *Observer) updateRecollection(r *round, m cluster.Membership) {
+	if o.recalled.cluster == 0 {
+		return
+	}
+
+	isRefuted := slices.ContainsFunc(r.queries, func(q *query) bool { return o.recalled.isRefutedBy(q.answer) })
+	if isRefuted {
+		for _, e := range slices.Clone(o.endpoints) {
+			if e.Advertised && e.destination().Member.Cluster == o.recalled.cluster {
+				o.stopAsking(memberURL{e.expectedMember, e.URL})
+			}
+		}
+	}
+	if isRefuted || (m.Confirmed && m.Main != o.recalled.cluster) {
+		o.dropMemory()
+		return
+	}
+
+	next := o.recalled
+	next.addresses = maps.Clone(next.addresses)
+	for _, q := range r.queries {
+		a := q.answer
+		key, isStranger := memberURL{a.Wanted, a.Endpoint}, o.recalled.isFromStranger(a)
+		switch {
+		case o.recalled.expects(key) && (isStranger || o.isOnlyOutOfReach(a)):
+			next.addresses[key] = lost
+			o.stopAsking(key)
+		case !isStranger && (a.Identity().Member != 0 || a.Balanced):
+			maps.DeleteFunc(next.addresses, func(other memberURL, _ addressState) bool { return other.url == a.Endpoint })
+		}
+	}
+
+	if m.Confirmed {
+		next.list = nil
+		maps.DeleteFunc(next.addresses, func(key memberURL, _ addressState) bool { return cluster.FindMember(m.List, key.member).ID == 0 })
+	}
+	o.recalled = next
+}
+
+// isOnlyOutOfReach reports whether nobody responds at a member's address although its peers hear from it. We may
+// now run in another network. The caller must hold o.mu.
+func (o *Observer) isOnlyOutOfReach(a cluster.Answer) bool {
+	return isDown(a) && o.opts.HeardByPeers != nil && cluster.IsTrue(o.opts.HeardByPeers(a.Wanted, time.Time{}, o.leaderless))
+}
+
+// RecalledEndpoints returns the addresses of the members that have not responded to this process yet.
+func (o *Observer) RecalledEndpoints() map[cluster.ID]string {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+
+	urls := map[cluster.ID]string{}
+	for _, e := range slices.Backward(o.endpoints) { // A configured endpoint comes first, and so wins.
+		if id := o.recalled.memberAt(e.URL).Member; id != 0 {
+			urls[id] = e.URL
+		}
+	}
+	return urls
+}
+
+// recalledAndDown returns the endpoints of the members that have been down since before this process started.
+func (o *Observer) recalledAndDown() []*endpoint {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return lists.Filter(o.endpoints, func(e *endpoint) bool {
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		return e.search.down && o.recalled.memberAt(e.URL).Member != 0
+	})
+}
+
+// joinRecalled returns the endpoints at remembered addresses that an overlapping round has opened since this one
+// began. Without them, the first scrape after a start could miss members. The round must release them.
+func (r *round) joinRecalled(m cluster.Membership) []*endpoint {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	o := r.observer
+	o.mu.Lock()
+	defer o.mu.Unlock()
+
+	missing := lists.Filter(o.endpoints, func(e *endpoint) bool {
+		isQueried := slices.ContainsFunc(r.queries, func(q *query) bool { return q.endpoint == e })
+		return r.recalled.expects(memberURL{e.expectedMember, e.URL}) && !isQueried && !e.standby && !m.Covers(e.expectedMember)
+	})
+	for _, e := range missing {
+		e.activeRounds++
+	}
+	return missing
+}
+
+// Memory returns the cluster's ID, its members, and the addresses at which they have responded.
+func (o *Observer) Memory() cluster.Memory {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+
+	configured := map[memberURL]bool{} // for each address, whether it was configured
+	for key, state := range o.recalled.addresses {
+		if state == expected {
+			configured[key] = false
+		}
+	}
+	for key, search := range o.searches {
+		if search.found {
+			configured[key] = false
+		}
+	}
+	for key, last := range o.lastAddresses {
+		if last.cluster == o.peersCluster && !last.taken && !last.doubtful {
+			configured[key] = true
+		}
+	}
+
+	m := cluster.Memory{Cluster: o.peersCluster, Members: lists.Map(o.peers, cluster.RememberMember)}
+	for key, isConfigured := range configured {
+		i := slices.IndexFunc(o.peers, func(l cluster.ListedMember) bool { return l.ID == key.member })
+		if i < 0 {
+			continue
+		}
+
+		urls := &m.Members[i].Advertised
+		if isConfigured {
+			urls = &m.Members[i].Configured
+		}
+		*urls = append(*urls, key.url)
+		slices.Sort(*urls)
+	}
+	return m
+}

@@ -1,0 +1,193 @@
+package fleet
+
+// This file turns rounds into events, and publishes these in their final order. Readers resume after an event's ID,
+// so nothing can be inserted later. An event therefore waits for a few seconds if its cause is still being found.
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
+	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
+)
+
+// maxEventDelay is how long events wait for a cause. It is enough for a round that has just proved a lost quorum to
+// ask the members once more, and for us to reconnect to a member that has returned.
+const maxEventDelay = 6 * time.Second
+
+// journal holds what a cluster's events are made from. The monitor's recordMu guards all fields but the last two.
+type journal struct {
+	// queue has the rounds that have not been turned into events yet. It is empty unless awaitsMetrics is true.
+	queue         []queuedRound
+	awaitsMetrics bool
+
+	// These describe the rounds that have been turned into events.
+	previous cluster.Verdict
+	state    lastState
+	track    cluster.Track // unlike the one that counts changes for the metrics, it may begin with a memory
+
+	// These are true until the first round after a memory, and until the first one that confirms a quorum.
+	remembered, remembersLostQuorum bool
+
+	held      []event // waiting for a cause, or behind an event that is
+	heldSince time.Time
+
+	listed  atomic.Pointer[faults] // according to the published events; the map is never modified
+	fetches background.Group       // runs the requests for metrics
+}
+
+// queuedRound is a round that may still be running.
+type queuedRound struct {
+	verdict    cluster.Verdict
+	answers    []cluster.Answer
+	progress   cluster.Progress
+	findings   []event // about revisions
+	unfinished bool
+	hasMetrics bool // the metrics that it needs have been requested
+}
+
+// faults returns the faults that the published events leave open.
+func (j *journal) faults() faults {
+	if listed := j.listed.Load(); listed != nil {
+		return *listed
+	}
+	return nil
+}
+
+// addToJournal publishes a round's events, now or soon. The caller must hold recordMu.
+func (m *monitor) addToJournal(r queuedRound) {
+	m.journal.queue = append(m.journal.queue, r)
+	m.drainJournal()
+}
+
+// drainJournal works through the queue, until a round needs members' metrics. The caller must hold recordMu.
+func (m *monitor) drainJournal() {
+	j := &m.journal
+	for len(j.queue) > 0 && !j.awaitsMetrics {
+		r := &j.queue[0]
+		if suspects := j.state.mayBeDefragmented(&r.verdict); len(suspects) > 0 && !r.hasMetrics {
+			r.hasMetrics = true
+			j.awaitsMetrics = j.fetches.Go(func() { m.fetchForJournal(suspects) })
+			continue
+		}
+
+		j.advance(r, len(m.config().Endpoints), m.metrics.Digests())
+		mayWait := time.Since(j.heldSince) < maxEventDelay
+		m.publishHeld(mayWait && r.unfinished, mayWait)
+		j.queue = slices.Delete(j.queue, 0, 1)
+	}
+}
+
+// fetchForJournal reads the members' metrics, and then goes on with the queue.
+func (m *monitor) fetchForJournal(members []cluster.ID) {
+	ctx, cancel := context.WithCancel(m.baseCtx)
+	defer time.AfterFunc(maxDefragmentationCheck, cancel).Stop() // A deadline would count as a failure of the metrics.
+	m.refreshForDefragmentation(ctx, members)
+	cancel()
+
+	m.recordMu.Lock()
+	defer m.recordMu.Unlock()
+	m.journal.awaitsMetrics = false
+	m.drainJournal()
+}
+
+// advance adds a round's events to those that are held.
+func (j *journal) advance(r *queuedRound, endpoints int, digests map[cluster.ID]cluster.Digest) {
+	t := transition{
+		before: j.previous, lastState: j.state, after: j.state.withoutDefragmented(r.verdict, digests), answers: r.answers, digests: digests,
+		endpoints: endpoints, unfinished: r.unfinished, progress: r.progress, remembered: j.remembered,
+	}
+	j.track, t.changes = j.track.Next(t.after)
+	t.progress.Turns = j.turnsSinceMemory(&t.after, r.progress.Turns)
+
+	if len(j.held) == 0 {
+		j.heldSince = time.Now()
+	}
+	j.held = slices.Concat(j.held, t.events(), r.findings)
+	if !t.outOfOrder() {
+		j.previous, j.state, j.remembered = t.after, j.state.next(t.after, digests), false
+	}
+}
+
+// turnsSinceMemory adapts the timeline's turns if the quorum was already lost when the timeline began.
+func (j *journal) turnsSinceMemory(v *cluster.Verdict, turns []cluster.Turn) []cluster.Turn {
+	if !j.remembersLostQuorum {
+		return turns
+	}
+
+	if i := slices.IndexFunc(turns, func(t cluster.Turn) bool { return t.HasQuorum }); i >= 0 {
+		j.remembersLostQuorum = false
+		return turns[i:]
+	}
+	if len(turns) > 0 { // The timeline now knows of the loss, and will report its end.
+		j.remembersLostQuorum = false
+		return nil
+	}
+	if cluster.IsTrue(v.HasQuorum) {
+		j.remembersLostQuorum = false
+		return []cluster.Turn{{At: v.Moment(), HasQuorum: true}}
+	}
+	return nil
+}
+
+// publishHeld publishes the held events, unless they may wait for the cause of a lost quorum or of a recovery. The
+// caller must hold recordMu.
+func (m *monitor) publishHeld(lossMayWait, recoveryMayWait bool) {
+	j := &m.journal
+	order := inCausalOrder(j.held, j.faults(), votersOf(j.track.Seen.List))
+	if (order.lossUnexplained && lossMayWait) || (order.recoveryUnexplained && recoveryMayWait) {
+		background.Wake(m.availability.wake)
+		return
+	}
+
+	// A fault can also end without an event of its own, as when its member is removed.
+	maps.DeleteFunc(order.faults, func(f fault, _ time.Time) bool { return f.member != 0 && !j.state.members[f.member].has(f.kind) })
+	j.held = nil
+	j.listed.Store(&order.faults)
+	m.publish(order.events...)
+	m.persistMemory()
+}
+
+// closeJournal publishes whatever is still waiting. No round may be recorded afterwards.
+func (m *monitor) closeJournal() {
+	m.journal.fetches.Close()
+
+	m.recordMu.Lock()
+	defer m.recordMu.Unlock()
+	if len(m.journal.held) > 0 {
+		m.publishHeld(false, false)
+	}
+}
+
+func votersOf(list []cluster.ListedMember) (voters []cluster.ID) {
+	for _, m := range list {
+		if !m.IsLearner {
+			voters = append(voters, m.ID)
+		}
+	}
+	return voters
+}
+
+// faultsByFinding maps a finding to the event that begins it.
+var faultsByFinding = map[check.ID]store.EventType{
+	check.Unreachable: store.ClusterUnreachable, check.QuorumLost: store.QuorumLost, check.MemberDown: store.MemberDown,
+	check.PartitionSuspected: store.PartitionDetected, check.DefragRunning: store.MemberDefragmenting,
+}
+
+// setSince gives each finding the time of the event that began it, if that has been published.
+func (f faults) setSince(findings []check.Finding, v *cluster.Verdict) {
+	for key, since := range f {
+		for i := range findings {
+			finding := &findings[i]
+			isSameSubject := key.member == 0 || finding.Member == v.LabelOf(key.member)
+			if faultsByFinding[finding.ID] == key.kind && isSameSubject {
+				finding.Since = since
+			}
+		}
+	}
+}
