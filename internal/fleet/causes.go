@@ -21,6 +21,9 @@ const (
 	// causeRetention is how long the cause of slowness is still shown after the cluster recovers. Old
 	// samples can stay in the latency percentiles for this long, and keep the cluster degraded.
 	causeRetention = 2 * readingWindow
+	// outageAftermath is how long an outage can still affect the measurements after its end. etcd lets a request
+	// wait for seven seconds, and the members that return need a moment to catch up.
+	outageAftermath = 10 * time.Second
 	// maxCauseProbes limits the probe results kept per member and probe type. Every scrape adds a
 	// result.
 	maxCauseProbes = 128
@@ -38,6 +41,10 @@ type causeTracker struct {
 	lastEvidence cause.Evidence // what last rests on, while a restart can still change it
 	leaders      succession
 	quorumLostAt time.Time // the start of the last round without a quorum
+
+	inOutage         bool      // the last round showed an outage
+	outageEndedAt    time.Time // the end of the first round after the last outage
+	lastCoversOutage bool      // the period that last examined includes an outage
 }
 
 // memberActivity holds one member's recent load and probe results.
@@ -202,14 +209,22 @@ func (c *causeTracker) explain(v *View, election bool, now time.Time) *cause.Ver
 	e := c.evidence(v, election)
 	if verdict, isSlow := cause.Judge(e, now); isSlow && !c.lastCauseLingers(verdict, election) {
 		c.last, c.lastEvidence = &verdict, e
+		c.lastCoversOutage = c.coversOutage(&v.Availability, now)
 	}
-	if c.last != nil {
+
+	// An outage accounts for the elections and the waiting reads around it, and its events already report it. A cause
+	// that was measured is kept, because it may have caused the outage.
+	dueToPastOutage := c.last != nil && !c.last.Named() && c.lastCoversOutage && !showsOutage(&v.Verdict)
+	if c.last != nil && !dueToPastOutage {
 		return c.last
 	}
 
 	// The health checks look back several minutes, so they can report slowness even if no single
 	// causeWindow was slow.
 	reason, found := v.Health.CallsForCause()
+	if !found && dueToPastOutage {
+		return nil
+	}
 	if !found {
 		return explainLastStall(v)
 	}
@@ -221,6 +236,34 @@ func (c *causeTracker) explain(v *View, election bool, now time.Time) *cause.Ver
 		}
 	}
 	return new(cause.Explain(e, reason.Text, now))
+}
+
+// showsOutage reports whether a round found no quorum, or a voting member that is down.
+func showsOutage(v *cluster.Verdict) bool {
+	isMissingVoter := func(m cluster.Member) bool { return !m.Learner && cluster.IsFalse(m.Up) }
+	return v.Availability().LacksQuorum() || slices.ContainsFunc(v.Members, isMissingVoter)
+}
+
+// coversOutage reports whether an outage can have affected the current measurements. The caller must hold mu.
+func (c *causeTracker) coversOutage(totals *cluster.Totals, now time.Time) bool {
+	ended := c.outageEndedAt
+	for i, status := range cluster.Availabilities {
+		if status.LacksQuorum() { // Only the timeline knows of an outage that began and ended within one round.
+			ended = laterOf(ended, totals[i].Last)
+		}
+	}
+
+	settled := ended.Add(outageAftermath)
+	if c.inOutage || now.Sub(settled) < causeWindow {
+		return true
+	}
+
+	for _, a := range c.byMember {
+		if !a.base.at.IsZero() && a.base.at.Before(settled) {
+			return true
+		}
+	}
+	return false
 }
 
 // lastCauseLingers reports whether a recently identified cause should be kept instead of the next verdict,

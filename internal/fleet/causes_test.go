@@ -126,3 +126,47 @@ func TestCPULoadStaysCorrectAfterMetricsGap(t *testing.T) {
 		}
 	}
 }
+
+// passOutage passes a round without a quorum to the tracker, and then one with a quorum.
+func (m *oneMember) passOutage() {
+	for _, hasQuorum := range []bool{false, true} {
+		m.causes.recordOutages(&cluster.Verdict{Start: m.now, HasQuorum: cluster.Known(hasQuorum)})
+	}
+}
+
+func TestOutageExcusesOnlyUnexplainedSlownessAroundIt(t *testing.T) {
+	recovered := func() *oneMember {
+		m := &oneMember{now: time.Now()}
+		m.interval(time.Millisecond)
+		m.passOutage()
+		return m
+	}
+
+	m := recovered()
+	if got := m.interval(3 * time.Second); got != nil {
+		t.Errorf("a read that waited for the quorum has the cause %+v", got)
+	}
+	if got := m.interval(3*time.Second, check.Finding{ID: check.ReadsSlow}); got == nil {
+		t.Error("reads that the health checks find slow have no cause")
+	}
+	for range 3 {
+		m.interval(3 * time.Second)
+	}
+	if got := m.interval(3 * time.Second); got == nil {
+		t.Error("slowness that lasts for a minute after the outage has no cause")
+	}
+
+	for range 6 {
+		m.interval(time.Millisecond)
+	}
+	m.passOutage()
+	if got := m.interval(time.Millisecond); got == nil {
+		t.Error("an outage excuses the slowness of a minute before")
+	}
+
+	m = recovered()
+	m.hashed += 3
+	if got := m.interval(3 * time.Second); got == nil || got.Findings[0].Kind != cause.Maintenance {
+		t.Errorf("the measured cause of an outage has become %+v", got)
+	}
+}

@@ -84,7 +84,7 @@ func (h *restartHistory) noticedSince(t time.Time) bool {
 	return len(h.noticed) > 0 && !h.noticed[len(h.noticed)-1].Before(t)
 }
 
-// recordOutages notes the members that have gone down since the previous round.
+// recordOutages notes the members that have gone down since the previous round, and when an outage has ended.
 func (c *causeTracker) recordOutages(v *cluster.Verdict) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -92,6 +92,13 @@ func (c *causeTracker) recordOutages(v *cluster.Verdict) {
 	if cluster.IsFalse(v.HasQuorum) {
 		c.quorumLostAt = v.Start
 	}
+
+	wasInOutage := c.inOutage
+	c.inOutage = showsOutage(v)
+	if wasInOutage && !c.inOutage {
+		c.outageEndedAt = v.Start.Add(v.Took)
+	}
+
 	for m := range v.EachMember {
 		up, known := m.Up.Get()
 		if !known {
