@@ -184,22 +184,26 @@ func WorstEffect(h Health, condensed []Finding) int {
 // FoldByMember merges findings that differ only in their member, so that the same sentence is not repeated for each member.
 func FoldByMember(findings []Finding) []Finding {
 	var folded []Finding
-	likewise := map[int][]string{} // the other members, keyed by index in folded
 	for _, f := range findings {
 		i := slices.IndexFunc(folded, f.differsOnlyInMember)
 		if i < 0 {
 			folded = append(folded, f)
 			continue
 		}
-		likewise[i] = append(likewise[i], f.Member)
+		folded[i].folded = slices.Concat(folded[i].folded, []Finding{f})
 		folded[i].addDetailsOf(f)
 	}
 
-	for i, others := range likewise {
-		folded[i].Text += " The same applies to " + display.List(others) + "."
+	for i, f := range folded {
+		if others := lists.Map(f.folded, func(other Finding) string { return other.Member }); len(others) > 0 {
+			folded[i].Text += " The same applies to " + display.List(others) + "."
+		}
 	}
 	return folded
 }
+
+// Unfold returns a finding, followed by those about other members that [FoldByMember] merged into it.
+func Unfold(f Finding) []Finding { return slices.Concat([]Finding{f}, f.folded) }
 
 func (f Finding) differsOnlyInMember(other Finding) bool {
 	if f.ID != other.ID || f.Severity != other.Severity || f.hasEnded() != other.hasEnded() || f.ExplainedBy != other.ExplainedBy {

@@ -80,6 +80,7 @@ type forCondense struct {
 	fromLeaderLoss bool   // the network is blamed only because a member has lost its leader
 	diskStall      bool   // the finding is about a stall that the member's disk caused
 	mergedIDs      []ID
+	folded         []Finding // the same finding about other members
 }
 
 // forHealth holds what qualifies the health state and the failure tolerance.

@@ -41,7 +41,7 @@ func (m *Memory) Point(disks map[cluster.ID]cluster.Disk) (Point, bool) {
 		return Point{}, false
 	}
 
-	before, rows := m.points.newest.rows, pack(pointOf(v, disks))
+	before, rows := m.points.newest.rows, pack(PointOf(v, disks))
 	m.points.push(v.Start, rows)
 	m.lastPointAt = v.Start
 
@@ -124,8 +124,8 @@ func (m *Memory) Points(since time.Time) []Point {
 	return list
 }
 
-// pointOf combines a verdict with the disk latencies.
-func pointOf(v *cluster.Verdict, disks map[cluster.ID]cluster.Disk) Point {
+// PointOf combines a verdict with the disk latencies.
+func PointOf(v *cluster.Verdict, disks map[cluster.ID]cluster.Disk) Point {
 	p := Point{At: v.Start, Values: Values{Up: boolToNumber(cluster.Known(v.Up)), Confirmed: boolToNumber(v.HasQuorum)}, Members: make([]MemberPoint, min(len(v.Members), maxMembers))}
 	for i := range p.Members {
 		s := metricSource{Member: &v.Members[i], status: &cluster.Status{}}

@@ -154,3 +154,51 @@ func TestPageWithoutUpdatesDoesNotLookHealthy(t *testing.T) {
 		t.Errorf("while a stream was opened again, the titles were: %s", titles)
 	}
 }
+
+func TestPageWithoutUpdatesKeepsLastKnownFault(t *testing.T) {
+	suite.Integration(t)
+	clusters := fake.Fleet(t, 2, 3)
+	s := start(t, nil, func(o *Options) {
+		o.Clusters = []config.Cluster{clusterAt("orders", clusters[0].Endpoints()), clusterAt("billing", clusters[1].Endpoints())}
+	})
+	proxy := newPageProxy(t, s.url)
+	b := openBrowser(t, "net::ERR_")
+	b.open(proxy.URL + "/clusters/orders")
+	b.await(".facts", "3 of 3")
+
+	clusters[0].Server(1).Kill()
+	clusters[0].Server(2).Kill()
+	pages := []struct {
+		tab         *browser
+		path, fault string
+	}{
+		{b, "/clusters/orders", "The quorum is lost"},
+		{b.tab(), "/", "1 of 2 clusters needs attention."},
+		{b.tab(), "/clusters/orders/members/" + clusters[0].Server(1).Name, "refused"},
+	}
+	for _, p := range pages {
+		p.tab.open(proxy.URL + p.path)
+		p.tab.await("#connection", "live")
+		p.tab.await(".summary", p.fault)
+	}
+
+	proxy.gone.Store(true)
+	proxy.CloseClientConnections()
+	for _, p := range pages {
+		p.tab.await(".summary", "No updates from etcd-monitor")
+		if next := p.tab.text(".summary + *"); !strings.Contains(next, p.fault) || !strings.Contains(next, p.tab.text("#seen")) {
+			t.Errorf("%s: the warning is followed by %q, want %q and its time", p.path, next, p.fault)
+		}
+		if title := eval[string](p.tab, "document.title"); !strings.HasPrefix(title, "No updates") || !strings.Contains(title, p.fault) {
+			t.Errorf("%s: the title is %q", p.path, title)
+		}
+	}
+
+	proxy.gone.Store(false)
+	for _, p := range pages {
+		p.tab.await(".summary", p.fault)
+		if text := p.tab.text("main"); strings.Contains(text, "Last known") {
+			t.Errorf("%s: with updates, the page still says:\n%s", p.path, text)
+		}
+	}
+}

@@ -189,3 +189,43 @@ func TestOverviewFindsLabelsAndPagesFitLongNames(t *testing.T) {
 	b.fits(320)
 	b.accessible("a member on a phone")
 }
+
+// TestPageShowsEachDeathWhenItHappened kills one member and freezes another, between two points of the history.
+func TestPageShowsEachDeathWhenItHappened(t *testing.T) {
+	suite.Integration(t)
+	b := openBrowser(t)
+	members := fake.New(t, 5)
+	s := start(t, members.Endpoints(), func(o *Options) { o.Watch.MetricsInterval = time.Hour })
+	b.open(s.url + "/?last=15m")
+
+	awaitLegend := func(m *fake.Server, says string) {
+		t.Helper()
+		b.awaitTrue(fmt.Sprintf(`[...document.querySelectorAll('#charts figure:first-of-type .u-series')]
+			.some(series => series.innerText.includes(%q) && series.lastChild.innerText.endsWith(%q))`, m.Name, says))
+	}
+	killed, frozen := members.Server(3), members.Server(4)
+	awaitLegend(killed, "s")
+
+	// Without its timer, the page must draw the charts again because of the news.
+	eval[bool](b, `{
+		const later = setTimeout
+		for (let id = later(() => {}); id > 0; id--) clearTimeout(id)
+		window.setTimeout = (f, delay) => f.name === 'chart' ? 0 : later(f, delay)
+		true
+	}`)
+	killed.Kill()
+	awaitLegend(killed, "–")
+	letPass(t, time.Second) // The page gives times to the second.
+	frozen.Freeze()
+	t.Cleanup(frozen.Thaw)
+	awaitLegend(frozen, "–")
+	awaitLegend(members.Server(0), "s")
+
+	frozen.Kill() // Both now fail in the same way, so that one sentence covers them.
+	b.await(".verdict", "The same applies to "+frozen.Name)
+	for _, m := range []*fake.Server{killed, frozen} {
+		b.await(".events", m.Name+" is down")
+		died := eval[string](b, `[...document.querySelectorAll('.events li')].findLast(li => li.innerText.includes('`+m.Name+` is down')).firstChild.innerText`)
+		b.await(".verdict", "since "+died+" ("+m.Name+")")
+	}
+}

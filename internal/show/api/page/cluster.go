@@ -67,6 +67,7 @@ type memberRow struct {
 	State            cluster.HealthState
 	Says             string // "serving", or why the member is not serving requests
 	Bad              bool   // the member rejects writes, or is unhealthy and not serving requests
+	Down             bool   // the member is known not to respond
 	Version          string
 	Size, Memory     string
 	Used             int // database size as a percentage of the quota
@@ -355,7 +356,7 @@ func memberRowOf(m *cluster.Member, view *fleet.View, current cluster.Digest) me
 	r := memberRow{
 		Name: m.Label, Path: url.PathEscape(m.Label), State: view.Health.Members[m.Label], Role: roleOf(m, &view.Verdict),
 		Says: servingStatusOf(m, &view.Verdict), Version: unknown, Size: unknown, Answer: unknown, Lag: formatNumber(m.Lag),
-		Fsync: formatSeconds(view.Disks[m.ID].WALFsync), Memory: unknown,
+		Fsync: formatSeconds(view.Disks[m.ID].WALFsync), Memory: unknown, Down: cluster.IsFalse(m.Up),
 	}
 	r.Bad = r.Says == rejectsWrites || r.Says != serving && r.State == cluster.Unhealthy
 	if m.Status == nil {

@@ -2,6 +2,7 @@ package page
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
@@ -91,11 +92,22 @@ func startOf(r check.Finding, events []store.Event) time.Time {
 	return r.Since
 }
 
-// describeDuration describes how long a finding has applied, or returns "" if that is unknown.
+// describeDuration describes how long a finding has applied, or returns "" if that is unknown. If the finding covers
+// members whose faults began at different times, it gives the time of each.
 func describeDuration(r check.Finding, events []store.Event, now time.Time) string {
-	from := startOf(r, events)
-	if from.IsZero() {
-		return ""
+	var durations, byMember []string
+	for _, f := range check.Unfold(r) {
+		from := startOf(f, events).Truncate(time.Second)
+		if from.IsZero() {
+			continue
+		}
+
+		duration := "for " + display.Duration(now.Sub(from)) + ", since " + formatTime(from, now)
+		durations, byMember = append(durations, duration), append(byMember, duration+" ("+f.Member+")")
 	}
-	return "for " + display.Duration(now.Sub(from)) + ", since " + formatTime(from, now)
+
+	if len(slices.Compact(durations)) == 1 {
+		return durations[0]
+	}
+	return strings.Join(byMember, "; ")
 }

@@ -26,8 +26,8 @@ const (
 )
 
 // sparklinesOf draws a sparkline of each member's recent response times, as an SVG path. All sparklines use the
-// same scale, so that a slow member stands out. Each step shows its slowest response. A step with neither a
-// response nor a timeout leaves a gap in the line.
+// same scale, so that a slow member stands out. Each step shows its slowest response. A step without a
+// response leaves a gap in the line.
 func sparklinesOf(points []store.Point) map[cluster.ID]string {
 	trends := map[cluster.ID]string{}
 	if len(points) == 0 {
@@ -47,7 +47,7 @@ func sparklinesOf(points []store.Point) map[cluster.ID]string {
 			if slowest[m.ID] == nil {
 				slowest[m.ID] = new([sparklineSteps]int64)
 			}
-			if rtt, known := m.Values[store.RTT].Get(); known {
+			if rtt, known := responseTime(&m).Get(); known {
 				slowest[m.ID][step] = max(slowest[m.ID][step], rtt, 1)
 				top = max(top, rtt)
 			}
@@ -58,6 +58,15 @@ func sparklinesOf(points []store.Point) map[cluster.ID]string {
 		trends[id] = sparklinePath(steps[:], top)
 	}
 	return trends
+}
+
+// responseTime returns a member's response time in microseconds, which is unknown if it was down. The history then
+// holds how long we waited in vain, and a line at that height would show the member as responding.
+func responseTime(m *store.MemberPoint) cluster.Opt[int64] {
+	if cluster.IsFalse(m.Is(store.Up)) {
+		return cluster.Opt[int64]{}
+	}
+	return m.Values[store.RTT]
 }
 
 // sparklinePath returns an SVG path through the values in steps, scaled so that top is the full height. A value
@@ -105,6 +114,15 @@ type chartEvent struct {
 	Text     string         `json:"text"`
 }
 
+// withLatestRound adds the view's round to the points if it is newer. Points are recorded only at intervals, so the
+// last one may show a member that has died since.
+func withLatestRound(points []store.Point, view *fleet.View) []store.Point {
+	if len(points) > 0 && !view.Verdict.Start.After(points[len(points)-1].At) {
+		return points
+	}
+	return append(points, store.PointOf(&view.Verdict, view.Disks))
+}
+
 // minChartSpan is the minimum time span to which a chart is shortened.
 const minChartSpan = time.Minute
 
@@ -143,7 +161,7 @@ func chartDataOf(view *fleet.View, points []store.Point, events []store.Event, f
 		}
 		for _, m := range p.Members {
 			col := columnOf[m.ID]
-			h.Answer[col][i], h.Fsync[col][i] = rounded(m.Values[store.RTT], 1000), rounded(m.Values[store.Fsync], 1000)
+			h.Answer[col][i], h.Fsync[col][i] = rounded(responseTime(&m), 1000), rounded(m.Values[store.Fsync], 1000)
 			h.Lag[col][i] = rounded(m.Values[store.Lag], 1)
 			if size, known := m.Values[store.Size].Get(); known && (h.Size[i] == nil || float64(size) > *h.Size[i]) {
 				h.Size[i], h.InUse[i] = rounded(m.Values[store.Size], 1), rounded(m.Values[store.InUse], 1)

@@ -186,14 +186,16 @@ func (l *liveViews) viewForNewPage(ctx context.Context, name string) (fleet.View
 		select {
 		case <-changed:
 		case <-ctx.Done():
-			return l.lastRoundView(name)
+			return l.newestView(name)
 		}
 	}
 }
 
-// lastRoundView returns the View of a cluster's last round.
-func (l *liveViews) lastRoundView(name string) (fleet.View, error) {
-	if views := l.fillFromLatest([]string{name}, nil); len(views) > 0 {
+// newestView returns the View that a cluster's open pages show, or else that of its last round.
+func (l *liveViews) newestView(name string) (fleet.View, error) {
+	names := []string{name}
+	shown, _ := l.views(names)
+	if views := l.fillFromLatest(names, shown); len(views) > 0 {
 		return views[0], nil
 	}
 	return fleet.View{}, errNoCluster // the cluster has just been removed

@@ -323,8 +323,8 @@ func (p *pages) encodeCharts(ctx context.Context, name string, span window, inMe
 	}
 	events := p.eventsWithin(name, span, stored)
 
-	view, _ := p.live.lastRoundView(name) // empty if the cluster has just been removed
-	charts := chartDataOf(&view, points, events, span.From, span.To)
+	view, _ := p.live.newestView(name) // empty if the cluster has just been removed
+	charts := chartDataOf(&view, withLatestRound(points, &view), events, span.From, span.To)
 	charts.addOutages(p.availability(name, span, stored))
 	charts.Partial = partial || stored.failed || stored.periodsPartial
 	return json.Marshal(charts)

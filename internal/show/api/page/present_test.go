@@ -79,3 +79,18 @@ func TestFindingDoesNotDateFromAnEndedFault(t *testing.T) {
 		t.Errorf("%q, want %q", got, want)
 	}
 }
+
+func TestTimeoutIsNotDrawnAsResponse(t *testing.T) {
+	t.Parallel()
+	points := healthyPoints(3)
+	for i := range points {
+		points[i].Members[1].Values = store.Values{store.Up: cluster.Known[int64](0), store.RTT: cluster.Known[int64](2_000_000)}
+	}
+
+	if h := chartOf(points); h.Answer[0][2] == nil || h.Answer[1][2] != nil {
+		t.Errorf("the last response times are %v and %v", h.Answer[0][2], h.Answer[1][2])
+	}
+	if path := sparklinesOf(points)[2]; path != "" {
+		t.Errorf("a member that is down has the trend %s", path)
+	}
+}

@@ -13,6 +13,9 @@
   let stream, silence
   let wantedPlan // the ID of the element that will show the plan that was just requested
 
+  // The charts are drawn again as soon as this changes, so that they agree with the table of members.
+  const chartedState = () => [charts()?.dataset.source, ...Array.from(main.querySelectorAll('[data-down]'), row => row.id)].join()
+
   // Updates must not replace the charts, or text that the user is typing.
   const keep = (before, after) => {
     if (before.id === 'charts') return before.dataset.source !== after.dataset?.source
@@ -31,13 +34,23 @@
   // This icon is needed when the server is gone, so it must be in the cache by then.
   new Image().src = icon.dataset.unknown
 
-  // Withdraws the verdict. A new stream begins with the whole content, which restores it.
+  // Turns the verdict into the last known one, to which the details below it still belong. A new stream begins
+  // with the whole content, which restores it.
   function outdate() {
     const verdict = main.querySelector('.verdict:not(.gone)')
     if (!verdict || main.classList.contains('outdated')) return
     main.classList.add('outdated')
-    verdict.querySelector('.summary').replaceChildren(document.getElementById('outdated').content.cloneNode(true))
-    document.title = 'No updates: ' + (verdict.dataset.title?.split(': ')[0] ?? 'all clusters')
+
+    const summary = verdict.querySelector('.summary')
+    const lastKnown = document.createElement('p')
+    lastKnown.className = 'detail'
+    lastKnown.textContent = `Last known, at ${seen.textContent} UTC: ${summary.textContent.trim()}`
+    summary.after(lastKnown)
+    summary.replaceChildren(document.getElementById('outdated').content.cloneNode(true))
+
+    // A tab has no room to say when all was well, so its title keeps only a fault.
+    const subject = verdict.dataset.title?.split(': ')[0] ?? 'all clusters'
+    document.title = verdict.dataset.state === 'healthy' ? 'No updates: ' + subject : 'No updates. Last known: ' + document.title
     icon.setAttribute('href', icon.dataset.unknown)
   }
 
@@ -64,9 +77,9 @@
     }
     stream.addEventListener('seen', e => { seen.textContent = e.data; say('live,', false); expectUpdate() })
     stream.addEventListener('part', e => {
-      const source = charts()?.dataset.source
+      const before = chartedState()
       Idiomorph.morph(main, e.data, { morphStyle: 'innerHTML', callbacks: { beforeNodeMorphed: keep } })
-      if (charts()?.dataset.source !== source || main.classList.contains('outdated')) chart()
+      if (chartedState() !== before || main.classList.contains('outdated')) chart()
       main.classList.remove('outdated')
       revealPlan()
       const verdict = main.querySelector('[data-state]')
@@ -213,8 +226,6 @@
       location.assign('?' + new URLSearchParams(range) + '#history')
     }
 
-    // The legend shows the values under the pointer, otherwise the latest ones.
-    const newest = column => column.slice(-3).findLast(v => v != null)
     const clock = (u, times, axis, space, step) => times.map(t => {
       const iso = new Date(t * 1000).toISOString()
       return step >= 86400 ? iso.slice(5, 10) : step < 60 ? iso.slice(11, 19) : iso.slice(11, 16)
@@ -237,7 +248,8 @@
         ],
         series: [
           { label: 'Time', value: (u, t) => t == null ? 'latest' : new Date(t * 1000).toISOString().slice(11, 19) },
-          ...series.map((s, i) => ({ ...s, value: (u, v, series, at) => value(at == null ? newest(columns[i]) : v) })),
+          // The legend shows the values under the pointer, otherwise the latest ones.
+          ...series.map((s, i) => ({ ...s, value: (u, v, series, at) => value(at == null ? columns[i].at(-1) : v) })),
         ],
         hooks: { drawClear: [background], setCursor: [pointed], setSelect: [zoom] },
       }, [h.times, ...columns], figure))
