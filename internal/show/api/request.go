@@ -80,14 +80,27 @@ func (q *apiRequest) stringParam(name string) string {
 // listParam returns the values of a parameter that may be repeated, or be a comma-separated
 // list. If allowed is not empty, other values are errors.
 func (q *apiRequest) listParam(name string, allowed ...string) []string {
+	list := q.listParamKeeping(name, nil)
+	if slices.ContainsFunc(list, func(w string) bool { return !matchesFilter(allowed, w) }) {
+		q.rejectParam(name, "must be one of %s", strings.Join(allowed, ", "))
+	}
+	return list
+}
+
+// listParamKeeping is like listParam, but does not split a value that is one of whole, although it has a comma.
+func (q *apiRequest) listParamKeeping(name string, whole []string) (list []string) {
 	q.readParams[name] = true
-	list := strings.FieldsFunc(strings.Join(q.params[name], ","), func(r rune) bool { return r == ',' })
+	for _, value := range q.params[name] {
+		if slices.Contains(whole, value) {
+			list = append(list, value)
+		} else {
+			list = append(list, strings.FieldsFunc(value, func(r rune) bool { return r == ',' })...)
+		}
+	}
+
 	if len(list) > 100 {
 		q.rejectParam(name, "has more than 100 values")
 		return nil
-	}
-	if slices.ContainsFunc(list, func(w string) bool { return !matchesFilter(allowed, w) }) {
-		q.rejectParam(name, "must be one of %s", strings.Join(allowed, ", "))
 	}
 	return list
 }
@@ -163,7 +176,8 @@ func (q *apiRequest) cluster() string {
 // clusters returns the clusters named in the path or in the "cluster" parameter; an empty result means all
 // clusters. An unknown name is an error, because an empty response would suggest that all is well.
 func (q *apiRequest) clusters() []string {
-	names, configured := q.listParam("cluster"), q.api.Fleet.Names()
+	configured := q.api.Fleet.Names()
+	names := q.listParamKeeping("cluster", configured)
 	if name := q.PathValue("cluster"); name != "" {
 		names = []string{name}
 	}

@@ -238,8 +238,9 @@ func TestEventsAreListed(t *testing.T) {
 	for i, kind := range []store.EventType{store.MemberDown, store.MemberUp, store.QuorumLost} {
 		events.Add(store.Event{Time: time.Unix(int64(i), 0), Type: kind, Severity: []store.Severity{store.Warning, store.Info, store.Critical}[i], Cluster: "prod", Member: "=cmd()", Message: string(kind)})
 	}
-	h := serve(t, &stub{views: []fleet.View{seen("prod"), seen("lab")}}, func(o *Options) { o.Events = events })
+	h := serve(t, &stub{views: []fleet.View{seen("prod"), seen("lab"), seen("eu,west")}}, func(o *Options) { o.Events = events })
 	for query, want := range map[string]string{
+		"cluster=eu,west": "", "cluster=eu%2Cwest&cluster=lab,prod&limit=1": "quorum_lost",
 		"": "quorum_lost member_up member_down", "type=member_up,member_down": "member_up member_down", "limit=1": "quorum_lost", "severity=warning": "member_down",
 		"cluster=lab": "", "cluster=lab&cluster=prod&q=MEMBER": "member_up member_down", "since=1970-01-01T00:00:01Z&until=2": "member_up",
 	} {
