@@ -229,3 +229,49 @@ func TestPageShowsEachDeathWhenItHappened(t *testing.T) {
 		b.await(".verdict", "since "+died+" ("+m.Name+")")
 	}
 }
+
+func TestOverviewHelpsToFindCluster(t *testing.T) {
+	suite.Integration(t)
+	b := openBrowser(t, "status of 404")
+	clusters := fake.Fleet(t, 2, 1)
+	s := start(t, nil, func(o *Options) {
+		o.Clusters = []config.Cluster{clusterAt("lake", clusters[0].Endpoints()), clusterAt("shop", clusters[1].Endpoints())}
+		o.Clusters[0].Labels, o.Clusters[1].Labels = map[string]string{"env": "prod"}, map[string]string{"env": "test"}
+	})
+
+	for _, path := range []string{"/clusters/pond", "/clusters/lake/members/nobody", "/runbooks/Nothing"} {
+		b.open(s.url + path)
+		b.click("main a")
+		b.await("h1", "All 2 clusters are healthy.")
+	}
+
+	b.do("search", chromedp.SendKeys(chromedp.CSS("[name=q]"), "env=pro"))
+	b.await("h1", "The cluster is healthy.")
+	b.do("search", chromedp.SendKeys(chromedp.CSS("[name=q]"), "x"))
+	b.await("h1", "No cluster matches.")
+	if mark := eval[look](b, lookScript).Mark; mark != "unknown" {
+		t.Errorf("no cluster has the mark %q", mark)
+	}
+}
+
+func TestDoubleClickSendsOneRequest(t *testing.T) {
+	suite.Integration(t)
+	b := openBrowser(t)
+	b.open(start(t, fake.New(t, 1).Endpoints()).url)
+	b.await("#connection", "live")
+
+	// The buttons are those of an operator's page, and the requests are only counted.
+	requests := eval[int](b, `{
+		let requests = 0
+		window.fetch = async () => { requests++; return new Response() }
+		document.querySelector('main').innerHTML = '<form id="operation"><output></output></form><button data-start="1"></button>' +
+			'<form id="benchmark"><input name="type"><input name="operations"><button></button><output></output></form>'
+		for (const button of document.querySelectorAll('main button')) {
+			for (const detail of [1, 2]) button.dispatchEvent(new MouseEvent('click', { bubbles: true, cancelable: true, detail }))
+		}
+		requests
+	}`)
+	if requests != 2 {
+		t.Errorf("double clicks on two buttons send %d requests", requests)
+	}
+}

@@ -24,8 +24,8 @@ func benchmarkRows(runs []jobs.Run, now time.Time) (rows []benchmarkRow) {
 		if p := run.Progress; p != nil && p.Throughput > 0 {
 			row.Rate = formatCount(float64(int64(p.Throughput)))
 		}
-		if p := run.Progress; p != nil && p.Left != nil && *p.Left > 0 {
-			row.State = "running, " + display.Duration(time.Duration(*p.Left*float64(time.Second))) + " left"
+		if run.Progress != nil {
+			row.State = describeProgress(run.Progress)
 		}
 		if r := run.Report; r != nil {
 			row.P50, row.P99 = formatOptional(r.Latency.P50, display.Seconds), formatOptional(r.Latency.P99, display.Seconds)
@@ -47,4 +47,18 @@ func benchmarkRows(runs []jobs.Run, now time.Time) (rows []benchmarkRow) {
 		rows = append(rows, row)
 	}
 	return rows
+}
+
+// describeProgress describes a running benchmark. Each phase estimates only its own end, so only the measurement
+// has a countdown.
+func describeProgress(p *jobs.Progress) string {
+	switch {
+	case p.Phase == "clean up":
+		return "running, cleaning up"
+	case p.Phase != "measure":
+		return "running, preparing"
+	case p.Left != nil && *p.Left > 0:
+		return "running, " + display.Duration(time.Duration(*p.Left*float64(time.Second))) + " left"
+	}
+	return "running"
 }

@@ -328,7 +328,7 @@ func quotaForecast(size int64, quota float64, growth map[cluster.ID]cluster.Grow
 	case left > maxForecastHorizon.Seconds():
 		return "not growing"
 	default:
-		return "full on " + formatForecast(now.Add(time.Duration(left)*time.Second), now) + " if it grows as in the last " + display.Duration(g.Over)
+		return "full " + formatForecast(now.Add(time.Duration(left)*time.Second), now) + " if it grows as in the last " + display.Duration(g.Over)
 	}
 }
 

@@ -19,30 +19,32 @@ type eventRow struct {
 // maxShownEvents is the maximum number of events that the page lists.
 const maxShownEvents = 50
 
-// eventsToRead has room for one more event, which shows that the list is incomplete.
-const eventsToRead = maxShownEvents + 1
+// eventsToRead is how many stored events are read for the list. It leaves room for those that the page hides.
+const eventsToRead = 4 * maxShownEvents
 
 // eventsNote says why the list of events is incomplete, or returns "" if it is not.
-func eventsNote(found int, storageFailed bool) string {
+func eventsNote(hasMore bool, stored *storedEvents) string {
 	switch {
-	case storageFailed:
+	case stored.failed:
 		return "Events may be missing, because the storage did not respond."
-	case found > maxShownEvents:
+	case hasMore, len(stored.list) >= eventsToRead:
 		return "Earlier events are not listed. To see them, select their time in a chart."
 	}
 	return ""
 }
 
-// eventRows lists the events, newest first.
-func eventRows(events []store.Event, now time.Time) []eventRow {
-	events = events[max(len(events)-maxShownEvents, 0):]
-	rows := make([]eventRow, 0, len(events))
+// eventRows lists the newest events, newest first, and reports whether there are more than the page shows.
+func eventRows(events []store.Event, now time.Time) (rows []eventRow, hasMore bool) {
 	for _, e := range slices.Backward(events) {
-		if !duplicatesMemberEvent(e, events) {
-			rows = append(rows, eventRow{e, formatTime(e.Time, now)})
+		if duplicatesMemberEvent(e, events) {
+			continue
 		}
+		if len(rows) == maxShownEvents {
+			return rows, true
+		}
+		rows = append(rows, eventRow{e, formatTime(e.Time, now)})
 	}
-	return rows
+	return rows, false
 }
 
 // duplicatesMemberEvent reports whether e is an endpoint event that duplicates an up or down event for the same member

@@ -2,6 +2,7 @@ package page
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/docs"
@@ -52,6 +53,14 @@ func findingRows(condensed []check.Finding, events []store.Event, now time.Time)
 		rows = append(rows, row)
 	}
 	return rows
+}
+
+// instructionIn returns the words of a step's command if it is a written instruction, and otherwise "".
+func instructionIn(command string) string {
+	if !display.IsInstruction(command) {
+		return ""
+	}
+	return strings.TrimLeft(command, "# ")
 }
 
 // runbookOf returns the name of an alert's runbook, "" if there is none.

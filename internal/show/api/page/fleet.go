@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
@@ -66,7 +67,10 @@ func fleetPageOf(views []fleet.View, events []store.Event, query string, now tim
 		return cmp.Or(a.State.Compare(b.State), strings.Compare(a.Name, b.Name))
 	})
 	slices.SortFunc(p.Healthy, func(a, b clusterRow) int { return strings.Compare(a.Name, b.Name) })
-	if len(p.Troubled) > 0 {
+	switch {
+	case len(views) == 0:
+		p.State = cluster.HealthUnknown
+	case len(p.Troubled) > 0:
 		p.State = p.Troubled[0].State
 	}
 	p.Summary = fleetSummary(len(p.Troubled), len(views), query)
@@ -108,9 +112,22 @@ func filterLabels(views []fleet.View) []label {
 	return labels
 }
 
-// filterViews returns the clusters that match a query.
+// filterViews returns the clusters that match a query. If none does, the user may still be typing a label, so a part
+// of one is enough.
 func filterViews(views []fleet.View, query string) []fleet.View {
-	return slices.DeleteFunc(slices.Clone(views), func(v fleet.View) bool { return !matchesQuery(&v, query) })
+	if found := lists.Filter(views, func(v fleet.View) bool { return matchesQuery(&v, query) }); len(found) > 0 {
+		return found
+	}
+	return lists.Filter(views, func(v fleet.View) bool { return matchesUnfinishedQuery(&v, query) })
+}
+
+// matchesUnfinishedQuery reports whether each word of a query is part of the cluster's name or of a label.
+func matchesUnfinishedQuery(v *fleet.View, query string) bool {
+	known := v.Verdict.Cluster
+	for name, value := range v.Labels {
+		known += " " + name + "=" + value
+	}
+	return containsWords(strings.ToLower(known), strings.ToLower(query))
 }
 
 // matchesQuery reports whether a query consists of the cluster's labels, such as team=Data Platform, and of
@@ -123,5 +140,9 @@ func matchesQuery(v *fleet.View, query string) bool {
 		rest = strings.ReplaceAll(rest, padded(name+"="+value), " ")
 		known += padded(value)
 	}
-	return !slices.ContainsFunc(strings.Fields(rest), func(word string) bool { return !strings.Contains(known, word) })
+	return containsWords(known, rest)
+}
+
+func containsWords(text, words string) bool {
+	return !slices.ContainsFunc(strings.Fields(words), func(word string) bool { return !strings.Contains(text, word) })
 }

@@ -27,16 +27,16 @@ func formatTime(t, now time.Time) string {
 	return t.Format("2 Jan 15:04")
 }
 
-// formatForecast formats a forecast time, with less precision the further ahead it is.
+// formatForecast formats a forecast time and its preposition, with less precision the further ahead it is.
 func formatForecast(t, now time.Time) string {
 	t, now = t.UTC(), now.UTC()
 	switch left := t.Sub(now); {
 	case left < 24*time.Hour:
-		return t.Format("2 January at 15:04")
+		return t.Format("on 2 January at 15:04")
 	case left < 300*24*time.Hour:
-		return t.Format("2 January")
+		return t.Format("on 2 January")
 	}
-	return t.Format("January 2006")
+	return t.Format("in January 2006")
 }
 
 func percent(ratio float64) string {

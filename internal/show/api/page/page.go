@@ -16,6 +16,7 @@ import (
 	"context"
 	"embed"
 	"encoding/json"
+	"errors"
 	"html/template"
 	"log/slog"
 	"net/http"
@@ -108,23 +109,27 @@ var templateFiles embed.FS
 
 // templates are parsed on first use: a server that is only scraped does not need the memory.
 var templates = sync.OnceValue(func() *template.Template {
-	return template.Must(template.New("").Funcs(template.FuncMap{"asset": assetURL}).ParseFS(templateFiles, "templates/*.tmpl"))
+	functions := template.FuncMap{"asset": assetURL, "instruction": instructionIn}
+	return template.Must(template.New("").Funcs(functions).ParseFS(templateFiles, "templates/*.tmpl"))
 })
 
 // contentSecurityPolicy is the Content-Security-Policy, which lets a page load files only from this server.
 const contentSecurityPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
 	"form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 
+// handler serves a request, or returns the error to send.
+type handler = func(http.ResponseWriter, *http.Request) error
+
 // Routes registers the pages, their update streams and the static files by calling get for each route. The
 // paths are http.ServeMux patterns.
-func Routes(o Options, get func(path string, serve func(http.ResponseWriter, *http.Request) error)) {
+func Routes(o Options, get func(path string, serve handler)) {
 	p := &pages{Options: o, live: newLiveViews(o.Fleet), alerts: &alertCache{webhookAlerts: o.Alerts, alertmanager: o.Alertmanager}}
 	get("/{$}", p.fleetPage)
-	get("/clusters/{cluster}", p.clusterPage)
+	get("/clusters/{cluster}", p.orNotFoundPage("../", p.clusterPage))
 	get("/clusters/{cluster}/history", p.history)
-	get("/clusters/{cluster}/members/{member}", p.memberPage)
+	get("/clusters/{cluster}/members/{member}", p.orNotFoundPage("../../../", p.memberPage))
 	get("/runbooks/{$}", p.runbooks)
-	get("/runbooks/{name}", p.runbook)
+	get("/runbooks/{name}", p.orNotFoundPage("../", p.runbook))
 	get("/static/{file}", serveAsset)
 	if o.Dashboards {
 		get("/dashboards/{$}", p.dashboards)
@@ -137,6 +142,7 @@ func Routes(o Options, get func(path string, serve func(http.ResponseWriter, *ht
 
 // frame is the template data for the page layout that surrounds the live-updated content.
 type frame struct {
+	Status  int    // HTTP status; 0 for success
 	Root    string // relative path from this page to the root, which may have a prefix
 	Part    string // name of the template for the part that is updated
 	Title   string
@@ -173,7 +179,24 @@ func (p *pages) sendPage(w http.ResponseWriter, r *http.Request, f frame) error 
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.Header().Set("Content-Security-Policy", contentSecurityPolicy)
 	w.Header().Set("Cache-Control", "no-cache")
+	if f.Status != 0 {
+		w.WriteHeader(f.Status)
+		_, _ = w.Write(whole) // This fails only if the client is gone.
+		return nil
+	}
 	return httpserver.Send(w, r, whole)
+}
+
+// orNotFoundPage answers a wrong name in the path with a page that leads back. root is the relative path from the
+// page to the site's root.
+func (p *pages) orNotFoundPage(root string, serve handler) handler {
+	return func(w http.ResponseWriter, r *http.Request) error {
+		err := serve(w, r)
+		if e, ok := errors.AsType[*httpserver.Error](err); ok && e.Status == http.StatusNotFound {
+			return p.sendPage(w, r, frame{Status: e.Status, Root: root, Part: "not found", Title: "Not found", Model: e.Message})
+		}
+		return err
+	}
 }
 
 // renderPart renders the live-updated content of a page without the surrounding layout.
@@ -261,8 +284,8 @@ func (p *pages) clusterModel(r *http.Request, view *fleet.View, span window, sto
 	model := clusterPageOf(view, points, events, now)
 	model.Findings = findingsPartOf(p.Findings(view), events, now)
 	model.Window = span
-	listed := p.eventsWithin(name, span, stored)
-	model.Events, model.EventsNote = eventRows(listed, now), eventsNote(len(listed), stored.failed)
+	listed, hasMore := eventRows(p.eventsWithin(name, span, stored), now)
+	model.Events, model.EventsNote = listed, eventsNote(hasMore, stored)
 	model.Availability = availabilityPartOf(p.availability(name, span.movedTo(now), stored), stored.periodsPartial, now)
 	model.Alerts = p.alerts.forCluster(name, now)
 	model.MayChange = p.MayChange(r, name)

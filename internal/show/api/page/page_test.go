@@ -23,9 +23,9 @@ func TestFormatTimesForecastsAndNumbers(t *testing.T) {
 	for _, c := range []struct{ got, want string }{
 		{formatTime(now.Add(-time.Hour), now), "02:00:00"},
 		{formatTime(now.Add(-4*time.Hour), now), "30 Jan 23:00"},
-		{formatForecast(now.Add(5*time.Hour), now), "31 January at 08:00"},
-		{formatForecast(now.Add(40*24*time.Hour), now), "12 March"},
-		{formatForecast(now.Add(400*24*time.Hour), now), "March 2027"},
+		{formatForecast(now.Add(5*time.Hour), now), "on 31 January at 08:00"},
+		{formatForecast(now.Add(40*24*time.Hour), now), "on 12 March"},
+		{formatForecast(now.Add(400*24*time.Hour), now), "in March 2027"},
 		{quotaForecast(1<<20, 2<<20, map[cluster.ID]cluster.Growth{1: {Size: 1 << 10, Over: 5 * time.Minute}}, &cluster.Member{ID: 1}, now), "full on 31 January at 03:17 if it grows as in the last 5 minutes"},
 		{quotaForecast(1<<20, 2<<20, map[cluster.ID]cluster.Growth{1: {}}, &cluster.Member{ID: 1}, now), "not growing"},
 		{quotaForecast(2<<20, 2<<20, nil, &cluster.Member{ID: 1}, now), "full"},
@@ -137,8 +137,8 @@ func TestFilterViewsMatchesNamesAndLabels(t *testing.T) {
 		views = append(views, v)
 	}
 	for query, want := range map[string]string{
-		"": "eu-1 eu-2 us-1", "EU": "eu-1 eu-2", "eu env=prod": "eu-1", "env=pro": "", "1 env=prod": "eu-1 us-1",
-		"team=Data Platform": "eu-2", "team=data  platform env=staging eu": "eu-2", "team=Data": "", "prod": "eu-1 us-1", "platform": "eu-2",
+		"": "eu-1 eu-2 us-1", "EU": "eu-1 eu-2", "eu env=prod": "eu-1", "env=pro": "eu-1 us-1", "1 env=prod": "eu-1 us-1",
+		"team=Data Platform": "eu-2", "team=data  platform env=staging eu": "eu-2", "team=Data": "eu-2", "en": "eu-1 eu-2 us-1", "env=x": "", "prod": "eu-1 us-1", "platform": "eu-2",
 	} {
 		var got []string
 		for _, v := range filterViews(views, query) {

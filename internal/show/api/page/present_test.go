@@ -2,9 +2,12 @@ package page
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/benchmark/jobs"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
@@ -92,5 +95,36 @@ func TestTimeoutIsNotDrawnAsResponse(t *testing.T) {
 	}
 	if path := sparklinesOf(points)[2]; path != "" {
 		t.Errorf("a member that is down has the trend %s", path)
+	}
+}
+
+func TestHiddenEventsDoNotCountTowardsLimit(t *testing.T) {
+	t.Parallel()
+	var events []store.Event
+	for i := 1; i <= maxShownEvents+1; i++ {
+		at := now.Add(time.Duration(i) * time.Minute)
+		events = append(events, store.Event{Time: at, Type: store.EndpointFailed}, store.Event{Time: at, Type: store.MemberDown})
+		if rows, hasMore := eventRows(events, now); len(rows) != min(i, maxShownEvents) || hasMore != (i > maxShownEvents) {
+			t.Fatalf("%d deaths give %d rows, and more: %t", i, len(rows), hasMore)
+		}
+	}
+}
+
+func TestOnlyMeasurementOfBenchmarkCountsDown(t *testing.T) {
+	t.Parallel()
+	for phase, want := range map[string]bool{"populate": false, "warm up": false, "measure": true, "clean up": false} {
+		run := jobs.Run{State: "running", Progress: &jobs.Progress{Phase: phase, Left: new(5.0)}}
+		if state := benchmarkRows([]jobs.Run{run}, now)[0].State; strings.HasSuffix(state, " left") != want {
+			t.Errorf("%s: %s", phase, state)
+		}
+	}
+}
+
+func TestInstructionIsNotShownAsCommand(t *testing.T) {
+	t.Parallel()
+	var html strings.Builder
+	err := templates().ExecuteTemplate(&html, "step", display.Do("On its host:", "# Start etcd.", "true"))
+	if got := html.String(); err != nil || !strings.Contains(got, ">Start etcd.</span> <code>true</code>") {
+		t.Errorf("%s: %v", got, err)
 	}
 }

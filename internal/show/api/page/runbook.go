@@ -28,7 +28,7 @@ func (p *pages) runbook(w http.ResponseWriter, r *http.Request) error {
 	name := strings.TrimSuffix(r.PathValue("name"), ".md")
 	source := docs.RunbookName(name)
 	if source == "" {
-		return &httpserver.Error{Status: http.StatusNotFound, Message: "there is no runbook with this name; see /runbooks/ for a list"}
+		return &httpserver.Error{Status: http.StatusNotFound, Message: "there is no runbook with this name"}
 	}
 	return p.sendPage(w, r, frame{Root: "../", Part: "runbook", Title: name, Model: renderedRunbook(source)})
 }

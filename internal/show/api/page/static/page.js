@@ -159,6 +159,9 @@
     })
   })
   main.addEventListener('click', e => {
+    // The second click of a double click would repeat the request, which the server then refuses.
+    if (e.detail > 1 && e.target.closest('button')) return e.preventDefault()
+
     const id = e.target.dataset?.cancel
     if (id) call('benchmark', '/' + id, { method: 'DELETE' })
     const { start, stop, approve } = e.target.dataset ?? {}
