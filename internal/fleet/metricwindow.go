@@ -41,6 +41,7 @@ type metricWindow struct {
 
 	lacksQuorum bool      // according to the latest round that could tell
 	rejoinedAt  time.Time // when a round first saw the member in the quorum again
+	term        uint64    // of the latest round that knew it
 }
 
 type metricReading struct {

@@ -26,12 +26,19 @@ func (r *metricWindows) recordQuorum(v *cluster.Verdict) {
 			continue
 		}
 
+		// Requests also wait during an election, which is often over before a round can see it.
+		term := v.Term.Or(w.term)
+		elected := w.term != 0 && term > w.term
+		w.term = term
+
 		hasLeader := m.HasLeader.Or(cluster.IsTrue(m.Up) && cluster.IsTrue(v.HasQuorum)) // Not every member tells us.
 		switch {
 		case cluster.IsFalse(v.HasQuorum), cluster.IsFalse(m.HasLeader), cluster.IsTrue(m.Partition):
 			w.lacksQuorum = true
 		case w.lacksQuorum && hasLeader:
 			w.lacksQuorum, w.rejoinedAt = false, v.Start
+		case elected:
+			w.rejoinedAt = v.Start
 		}
 		r.byMember[m.ID] = w
 	}

@@ -83,6 +83,14 @@ func TestWritesThatAwaitedQuorumAreNotBlamedOnLoadAfterwards(t *testing.T) {
 		if !advisesCensus(20) {
 			t.Error("no census is advised for writes that were slow despite a quorum")
 		}
+
+		s.members.Server(0).Kill() // The election is over before a round can miss the leader.
+		s.members.Elect(1)
+		time.Sleep(time.Second)
+		s.members.Server(0).Restart()
+		if advisesCensus(25) {
+			t.Error("a census is advised for writes that waited for an election")
+		}
 	})
 }
 
