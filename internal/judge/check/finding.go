@@ -166,6 +166,10 @@ func (f Finding) canAffect(member string) bool {
 	return own == "" || member == "" || own == member
 }
 
+// AwaitedQuorum reports whether the finding is about requests that waited for a quorum or a leader. Its runbook,
+// which is about load, is then of no use.
+func (f Finding) AwaitedQuorum() bool { return f.awaitedQuorum }
+
 // About reports whether the finding names the given member.
 func (f Finding) About(member string) bool {
 	return f.Member == member || slices.Contains(f.Members, member)

@@ -93,7 +93,7 @@ func clusterPageOf(view *fleet.View, points []store.Point, events []store.Event,
 		headline:     headlineOf(view.Health, events, now),
 		ReleasesAsOf: check.ReleasesAsOf, BenchmarkTypes: benchmark.Types(), Outage: counted && voters <= 2,
 	}
-	if p.Worst != nil {
+	if p.Worst != nil && !p.Worst.AwaitedQuorum() {
 		p.Runbook = cmp.Or(p.Worst.Help, runbookOf(p.Worst.ID.Check().Alert))
 	}
 	if !check.StatesTolerance(view.Health.Findings) {

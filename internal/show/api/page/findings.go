@@ -45,8 +45,10 @@ func findingsPartOf(advised []check.Finding, events []store.Event, now time.Time
 
 func findingRows(condensed []check.Finding, events []store.Event, now time.Time) (rows []findingRow) {
 	for _, f := range condensed {
-		row := findingRow{Finding: f, Sentence: f.Sentence(now), Help: runbookOf(check.RunbookName(f.ID.Check().Runbook))}
-		row.Merged = check.IDsOf(f)[1:]
+		row := findingRow{Finding: f, Sentence: f.Sentence(now), Merged: check.IDsOf(f)[1:]}
+		if !f.AwaitedQuorum() {
+			row.Help = runbookOf(check.RunbookName(f.ID.Check().Runbook))
+		}
 		if !f.Remark && f.Ended.IsZero() {
 			row.Lasts = describeDuration(f, events, now)
 		}

@@ -120,6 +120,21 @@ func TestOnlyMeasurementOfBenchmarkCountsDown(t *testing.T) {
 	}
 }
 
+func TestRequestsThatAwaitedQuorumHaveNoRunbookAboutLoad(t *testing.T) {
+	t.Parallel()
+	for _, awaited := range []bool{false, true} {
+		e := &check.Evidence{Verdict: viewOf(1, member(1, "a", nil)).Verdict}
+		durations := cluster.DigestIncrease{Count: 1, Sum: 1.5, Buckets: []cluster.DigestBucket{{Upper: 1.024}, {Upper: 2.048, Count: 1}}}
+		e.SetRequestLatencies(1, []cluster.RequestLatency{{Op: cluster.RequestRead, Durations: durations, AwaitedQuorum: awaited}})
+
+		rows := findingRows(check.Assess(e).Findings, nil, now)
+		i := slices.IndexFunc(rows, func(r findingRow) bool { return r.ID == check.ClientReadsSlow })
+		if i < 0 || (rows[i].Help == "") != awaited {
+			t.Errorf("awaited the quorum: %t, but the rows are %+v", awaited, rows)
+		}
+	}
+}
+
 func TestInstructionIsNotShownAsCommand(t *testing.T) {
 	t.Parallel()
 	var html strings.Builder
