@@ -84,7 +84,7 @@ var causes = subject{name: Causes, checks: []Check{
 	{
 		ID: MemberRestarted, Meaning: "A restart of the leader interrupted the cluster.", Needs: []Source{MemberMetrics},
 		Traits: Cause, Runbook: "EtcdMemberRestarting",
-		Limits: "From a member's third restart within an hour, `cause_unknown` is reported instead, as a warning.",
+		Limits: "From a member's third restart within an hour, `member_restarting` is reported instead, as a warning.",
 		Steps: func(s *Situation, f Finding) []display.Step {
 			return s.readLog("A planned restart needs no action. If nobody restarted " + f.Member + " on purpose, read the log on its host:")
 		},
@@ -92,6 +92,7 @@ var causes = subject{name: Causes, checks: []Check{
 	{
 		ID: CauseUnknown, Meaning: "The cluster is slow or has begun a new raft term, and no finding explains why.", Needs: inMetricsOrLog,
 		Traits: Cause, Runbook: "EtcdLatencySLOBurn", Steps: suggestOtherEvidence,
+		Limits:  "After an outage, it is not reported for the elections and waiting reads that the outage accounts for.",
 		NoAlert: "Persistent slowness and repeated elections have their own alerts, and this finding adds nothing to them.",
 	},
 }}
