@@ -123,11 +123,11 @@ func filterViews(views []fleet.View, query string) []fleet.View {
 
 // matchesUnfinishedQuery reports whether each word of a query is part of the cluster's name or of a label.
 func matchesUnfinishedQuery(v *fleet.View, query string) bool {
-	known := v.Verdict.Cluster
+	known := []string{v.Verdict.Cluster}
 	for name, value := range v.Labels {
-		known += " " + name + "=" + value
+		known = append(known, name+"="+value)
 	}
-	return containsWords(strings.ToLower(known), strings.ToLower(query))
+	return containsWords(strings.ToLower(strings.Join(known, " ")), strings.ToLower(query))
 }
 
 // matchesQuery reports whether a query consists of the cluster's labels, such as team=Data Platform, and of
