@@ -284,7 +284,7 @@ func (p *pages) clusterModel(r *http.Request, view *fleet.View, span window, sto
 	model := clusterPageOf(view, points, events, now)
 	model.Findings = findingsPartOf(p.Findings(view), events, now)
 	model.Window = span
-	listed, hasMore := eventRows(p.eventsWithin(name, span, stored), now)
+	listed, hasMore := eventRows(p.eventsWithin(name, span.movedTo(now), stored), now)
 	model.Events, model.EventsNote = listed, eventsNote(hasMore, stored)
 	model.Availability = availabilityPartOf(p.availability(name, span.movedTo(now), stored), stored.periodsPartial, now)
 	model.Alerts = p.alerts.forCluster(name, now)

@@ -25,16 +25,18 @@ type storedEvents struct {
 	periodsPartial bool
 }
 
-// readEvents reads a cluster's newest events within the window, or of any time if the window is not fixed. It also
-// reads the window's availability.
+// readEvents reads the newest events that the page lists for a window, and the window's availability.
 func (p *pages) readEvents(ctx context.Context, name string, span window, limit int) *storedEvents {
 	if p.Archive == nil {
 		return &storedEvents{}
 	}
 
 	filter := store.RecordFilter{Kind: store.EventKind, Clusters: []string{name}, Limit: limit}
+	if span.Query != "" {
+		filter.Since = span.From
+	}
 	if span.Fixed {
-		filter.Since, filter.Before = span.From, span.To.Add(time.Millisecond)
+		filter.Before = span.To.Add(time.Millisecond)
 	}
 	records, err := p.Archive.Records(ctx, filter)
 	if err != nil {
@@ -58,14 +60,13 @@ func (p *pages) readEventsPromptly(ctx context.Context, name string, span window
 	return p.readEvents(ctx, name, span, limit)
 }
 
-// eventsWithin merges a cluster's stored events with those in memory, oldest first. A fixed window limits them.
+// eventsWithin merges a cluster's stored events with those in memory, oldest first.
 func (p *pages) eventsWithin(name string, span window, stored *storedEvents) []store.Event {
 	inMemory, _ := p.Events.List(store.EventFilter{})
 	missing := slices.DeleteFunc(slices.Clone(stored.list), func(e store.Event) bool { return store.HasCopy(inMemory, &e) })
 
 	events := slices.DeleteFunc(append(inMemory, missing...), func(e store.Event) bool {
-		outside := span.Fixed && (e.Time.Before(span.From) || e.Time.After(span.To))
-		return outside || e.Cluster != name
+		return !span.listsEvent(e.Time) || e.Cluster != name
 	})
 	slices.SortStableFunc(events, store.CompareEvents)
 	return events

@@ -16,7 +16,7 @@ import (
 type window struct {
 	From, To time.Time
 	Fixed    bool     // if false, the window always ends at the current time
-	Query    string   // query string that selects this window
+	Query    string   // query string that selects this window; "" if the user has chosen none
 	Last     string   // the requested length, such as "1h"; "" if Fixed
 	Choices  []string // lengths that the page offers
 }
@@ -53,7 +53,9 @@ func windowOf(query url.Values, now time.Time, long bool) (window, error) {
 			return w, bad("last must be a duration such as 15m or 3h")
 		}
 		w.From = now.Add(-length)
-		w.Query = url.Values{"last": {w.Last}}.Encode()
+		if query.Get("last") != "" {
+			w.Query = url.Values{"last": {w.Last}}.Encode()
+		}
 	}
 
 	if long {
@@ -68,6 +70,12 @@ func (w window) movedTo(now time.Time) window {
 		w.From, w.To = now.Add(w.From.Sub(w.To)), now
 	}
 	return w
+}
+
+// listsEvent reports whether the page lists an event of that time. Until the user chooses a window, it lists the
+// newest events, however old they are.
+func (w window) listsEvent(at time.Time) bool {
+	return w.Query == "" || (!at.Before(w.From) && (!w.Fixed || !at.After(w.To)))
 }
 
 // Text describes a fixed window.
