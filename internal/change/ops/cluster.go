@@ -196,7 +196,9 @@ func (c *Cluster) Plan(ctx context.Context, o Operation, f Facts, incomplete fun
 // between two steps.
 func (c *Cluster) Run(ctx context.Context, o Operation, p Plan, onProgress func(Result)) (Result, error) {
 	if _, err := c.Observe(ctx); err != nil { // Discover the members, through which the lock is taken.
-		return Result{Operation: p.Operation, Cluster: p.Cluster, State: Failed, Error: err.Error(), Started: time.Now().UTC(), Steps: []StepResult{}}, err
+		result := newResult(p)
+		result.end(err)
+		return result, err
 	}
 	r := runner{client: c, timeouts: c.opts.Timeouts, onProgress: onProgress}
 	return r.run(ctx, o, p)

@@ -88,7 +88,7 @@ type runner struct {
 // an error unless all steps were completed.
 func (r *runner) run(ctx context.Context, o Operation, p Plan) (Result, error) {
 	r.operation = o
-	r.result = Result{Operation: p.Operation, Cluster: p.Cluster, State: Running, Started: time.Now().UTC(), Steps: []StepResult{}}
+	r.result = newResult(p)
 	r.notify()
 
 	var err error
@@ -97,17 +97,27 @@ func (r *runner) run(ctx context.Context, o Operation, p Plan) (Result, error) {
 		err = r.runAndVerify(ctx, p)
 	}
 
-	r.result.Took = time.Since(r.result.Started).Seconds()
-	switch {
-	case err == nil:
-		r.result.State = Done
-	case errors.Is(err, context.Canceled):
-		r.result.State, r.result.Error = Cancelled, describeCancellation(err)
-	default:
-		r.result.State, r.result.Error = Failed, err.Error()
-	}
+	r.result.end(err)
 	r.notify()
 	return r.result, err
+}
+
+// newResult returns the result of a plan that starts now.
+func newResult(p Plan) Result {
+	return Result{Operation: p.Operation, Cluster: p.Cluster, State: Running, Started: time.Now().UTC(), Steps: []StepResult{}}
+}
+
+// end records that the operation has ended with err, which may be nil.
+func (r *Result) end(err error) {
+	r.Took = time.Since(r.Started).Seconds()
+	switch {
+	case err == nil:
+		r.State = Done
+	case errors.Is(err, context.Canceled):
+		r.State, r.Error = Cancelled, describeCancellation(err)
+	default:
+		r.State, r.Error = Failed, err.Error()
+	}
 }
 
 // describeCancellation describes where a cancelled operation has stopped.
