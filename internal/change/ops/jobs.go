@@ -11,6 +11,7 @@ import (
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
+	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
 const (
@@ -53,6 +54,7 @@ var (
 // the same time as other operations or each other.
 type Jobs struct {
 	log         *slog.Logger
+	events      *store.Events
 	baseCtx     context.Context // the parent context of all running jobs
 	cancel      context.CancelFunc
 	runningJobs sync.WaitGroup
@@ -61,9 +63,9 @@ type Jobs struct {
 	jobs []*Job     // oldest first
 }
 
-// NewJobs returns an empty Jobs.
-func NewJobs(log *slog.Logger) *Jobs {
-	j := &Jobs{log: log}
+// NewJobs returns an empty Jobs. It adds the start and the result of each job to events, which may be nil.
+func NewJobs(log *slog.Logger, events *store.Events) *Jobs {
+	j := &Jobs{log: log, events: events}
 	j.baseCtx, j.cancel = context.WithCancel(context.Background())
 	return j
 }
@@ -134,16 +136,14 @@ func (j *Jobs) StartThen(c config.Cluster, id, by string, onDone func(error)) (J
 		return Job{}, ErrStopping
 	case job.State != Planned:
 		return Job{}, ErrAlreadyStarted
-	case time.Since(job.Created) > MaxPlanAge:
-		return Job{}, ErrPlanTooOld
-	case !job.Plan.Allowed():
-		return Job{}, Refused{job.Plan}
 	}
 
-	cluster, err := j.open(c, by)
+	cluster, err := j.admit(job, c, by)
 	if err != nil {
+		j.publish(job, job.refusalEvent(by, err))
 		return Job{}, err
 	}
+	j.publish(job, job.startEvent(by))
 
 	ctx, cancel := context.WithCancel(j.baseCtx)
 	job.State, job.By, job.cancel = Running, by, cancel
@@ -153,12 +153,24 @@ func (j *Jobs) StartThen(c config.Cluster, id, by string, onDone func(error)) (J
 
 		r, err := cluster.Run(ctx, job.operation, job.Plan, func(r Result) { j.setResult(job, r) })
 		j.setResult(job, r)
+		j.publish(job, job.endEvent(by, r, err))
 		j.log.Info("operation ended", "cluster", job.Cluster, "operation", r.Operation, "state", r.State, "by", by, "gained_bytes", r.Gained, "err", err)
 		if onDone != nil {
 			onDone(err)
 		}
 	})
 	return *job, nil
+}
+
+// admit opens the cluster for a job, unless its plan must not run.
+func (j *Jobs) admit(job *Job, c config.Cluster, by string) (*Cluster, error) {
+	switch {
+	case time.Since(job.Created) > MaxPlanAge:
+		return nil, ErrPlanTooOld
+	case !job.Plan.Allowed():
+		return nil, Refused{job.Plan}
+	}
+	return j.open(c, by)
 }
 
 func (j *Jobs) setResult(job *Job, r Result) {

@@ -235,7 +235,7 @@ func testLock(t *testing.T, one, two *Cluster) {
 // testJobs plans and starts an operation as the API does. It can be started only
 // once.
 func testJobs(t *testing.T, ours *Cluster) {
-	j := NewJobs(slog.New(slog.DiscardHandler))
+	j := NewJobs(slog.New(slog.DiscardHandler), nil)
 	defer j.Stop()
 	c := ours.opts.Cluster
 	if _, err := j.Plan(t.Context(), c, "carol", Defragment{}); !errors.Is(err, ErrNoOperations) {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
@@ -48,6 +49,16 @@ type Plan struct {
 	Agreement *Agreement `json:"agreement,omitempty"`
 
 	pause time.Duration // the pause between defragmenting two members
+}
+
+// Members returns the labels of the members that the steps concern, in the order of the steps.
+func (p *Plan) Members() (members []string) {
+	for _, step := range p.Steps {
+		if step.Member != "" {
+			members = lists.AppendNew(members, step.Member)
+		}
+	}
+	return members
 }
 
 // Step is one action, usually on one member.

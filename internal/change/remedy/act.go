@@ -21,6 +21,7 @@ type remedyRun struct {
 	state       *clusterState
 	proposal    Proposal
 	requestedBy string
+	approved    bool // requestedBy is a user, not the policy
 	claimedAt   time.Time
 	jobID       string // the job ID, once started; guarded by Controller.mu
 
@@ -63,7 +64,9 @@ func (ctrl *Controller) Approve(ctx context.Context, name, policy, by string) (o
 		return ops.Job{}, ops.ErrNoOperations
 	}
 
+	r := &remedyRun{proposal: p, requestedBy: by, approved: true}
 	if _, err := ctrl.confirm(ctx, &p, ctrl.readRecord(ctx, login, c)); err != nil {
+		ctrl.publish(r.refusalEvent(err, time.Now()))
 		return ops.Job{}, fmt.Errorf("the remedy cannot run now: %w", err)
 	}
 
@@ -72,15 +75,15 @@ func (ctrl *Controller) Approve(ctx context.Context, name, policy, by string) (o
 		ctrl.mu.Unlock()
 		return ops.Job{}, errBusy
 	}
-	r := c.claim(&p, by)
+	c.claim(r)
 	ctrl.mu.Unlock()
 	return ctrl.start(context.WithoutCancel(ctx), login, r)
 }
 
-// claim records a proposal as the cluster's running remedy. The caller must hold Controller.mu.
-func (c *clusterState) claim(p *Proposal, by string) *remedyRun {
-	c.running = &remedyRun{state: c, proposal: *p, requestedBy: by, claimedAt: time.Now()}
-	return c.running
+// claim records r as the cluster's running remedy. The caller must hold Controller.mu.
+func (c *clusterState) claim(r *remedyRun) {
+	r.state, r.claimedAt = c, time.Now()
+	c.running = r
 }
 
 // start plans the remedy, using the cluster's operations credentials, and starts its job.
@@ -90,6 +93,9 @@ func (ctrl *Controller) start(ctx context.Context, login config.Cluster, r *reme
 		Wanted: func(ctx context.Context, past []ops.Attempt) error {
 			view, err := ctrl.confirm(ctx, &r.proposal, Record{Attempts: past, Read: true})
 			r.confirmed, r.before = err == nil, measure(&view)
+			if r.confirmed { // Of several exporters that try the same remedy, only one gets this far.
+				ctrl.publish(r.startEvent(time.Now()))
+			}
 			return err
 		},
 		Helped: func(ctx context.Context) (err error) {
@@ -194,6 +200,9 @@ func (ctrl *Controller) finish(ctx context.Context, login config.Cluster, r *rem
 
 	if !report {
 		ctrl.Logger.Info("remedy not started", "cluster", login.Name, "policy", r.proposal.Policy.Name, "reason", err)
+		if r.approved { // A policy tries again by itself, and would repeat the event each time.
+			ctrl.publish(r.refusalEvent(err, now))
+		}
 		return
 	}
 	event, change := r.outcome(ops.FailureMessage(err), now)

@@ -66,7 +66,7 @@ func newExporter(t *testing.T, c *etcdtest.Cluster, alter ...func(*Settings)) *e
 		Schedule: fleet.Schedule{HealthInterval: time.Second, MetricsInterval: time.Second, Digest: true},
 	}))
 	f.Start()
-	jobs := ops.NewJobs(slog.New(slog.DiscardHandler))
+	jobs := ops.NewJobs(slog.New(slog.DiscardHandler), e.events)
 	e.w = New(Options{
 		Logger: slog.New(slog.NewTextHandler(t.Output(), nil)), Events: e.events, Clusters: f.Configs, Jobs: jobs,
 		Views: func() []fleet.View {
@@ -157,6 +157,10 @@ func TestTwoExportersRepairNoSpaceOnlyOnce(t *testing.T) {
 			if n := len(one.succeeded()) + len(two.succeeded()); n != 1 {
 				t.Errorf("%d remedies", n)
 			}
+			want := []string{"remedy_started: Policy nospace (unattended) has started", "remedy_succeeded: Policy nospace (unattended) succeeded"}
+			if got := slices.Concat(one.actions(), two.actions()); !slices.EqualFunc(got, want, strings.HasPrefix) {
+				t.Errorf("got the events %q, want %q", got, want)
+			}
 			if written := stop(); written == 0 {
 				t.Error("no write succeeded")
 			}
@@ -182,6 +186,17 @@ func TestTwoExportersRepairNoSpaceOnlyOnce(t *testing.T) {
 func (e *exporter) succeeded() []store.Event {
 	list, _ := e.events.List(store.EventFilter{Types: []store.EventType{store.RemedySucceeded}})
 	return list
+}
+
+// actions returns the type and the message of each event that says who ran something, oldest first.
+func (e *exporter) actions() (lines []string) {
+	list, _ := e.events.List(store.EventFilter{})
+	for _, event := range list {
+		if event.Data["by"] != nil {
+			lines = append(lines, string(event.Type)+": "+event.Message)
+		}
+	}
+	return lines
 }
 
 func attemptsIn(t *testing.T, client *clientv3.Client) []ops.Attempt {
@@ -355,6 +370,15 @@ func TestApproveModeActsOnlyAfterApproval(t *testing.T) {
 	}
 	if done := e.await(store.RemedySucceeded); done.Data["by"] != "ann" {
 		t.Errorf("%+v", done)
+	}
+
+	want := []string{
+		"operation_failed: Policy fragmentation (approved by ann) was refused: ",
+		"remedy_started: Policy fragmentation (approved by ann) has started: defragment",
+		"remedy_succeeded: Policy fragmentation (approved by ann) succeeded: defragment",
+	}
+	if got := e.actions(); !slices.EqualFunc(got, want, strings.HasPrefix) {
+		t.Errorf("got the events %q, want %q", got, want)
 	}
 }
 

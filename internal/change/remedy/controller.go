@@ -195,7 +195,8 @@ func (ctrl *Controller) startDueWork(ctx context.Context, s Settings, now time.T
 		}
 
 		if p, due := c.report.Due(); due && c.running == nil {
-			r := c.claim(&p, "policy "+p.Policy.Name)
+			r := &remedyRun{proposal: p, requestedBy: "policy " + p.Policy.Name}
+			c.claim(r)
 			ctrl.goroutines.Go(func() { _, _ = ctrl.start(ctx, login, r) }) // start reports its own errors.
 		}
 		if !c.readingRecord && now.Sub(c.recordReadAt) >= c.recordMaxAge(s.Interval) {

@@ -146,7 +146,7 @@ func TestControllerDecidesWhenBlockerExpires(t *testing.T) {
 		time.Sleep(time.Until(noon))
 		var looked []time.Duration
 		w := New(Options{
-			Logger: slog.New(slog.DiscardHandler), Jobs: ops.NewJobs(slog.New(slog.DiscardHandler)),
+			Logger: slog.New(slog.DiscardHandler), Jobs: ops.NewJobs(slog.New(slog.DiscardHandler), nil),
 			Clusters: func() []config.Cluster {
 				return []config.Cluster{{Name: "east", Operations: config.Operations{Enabled: true}}}
 			},

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
+	"github.com/etcd-monitor/etcd-monitor/internal/change/ops"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
@@ -75,31 +76,57 @@ func (p *Proposal) Summary() string {
 		why = append(why, f.String())
 	}
 
-	text := "Policy " + p.Policy.Name + " would " + strings.ReplaceAll(p.Policy.Action, "_", " ")
+	text := "Policy " + p.Policy.Name + " would " + p.actionInWords()
 	if len(why) > 0 {
 		text += ", because " + strings.Join(why, " and ")
 	}
 	return text
 }
 
+// event returns an event about the remedy. Its message says who ran the remedy, and ends with outcome.
+func (r *remedyRun) event(kind store.EventType, outcome string, now time.Time) store.Event {
+	p := &r.proposal
+	who := "unattended"
+	if r.approved {
+		who = "approved by " + r.requestedBy
+	}
+	return store.Event{
+		Time: now.UTC(), Type: kind, Severity: store.Info, Cluster: p.Cluster,
+		Message: "Policy " + p.Policy.Name + " (" + who + ") " + outcome,
+		Data:    map[string]any{"policy": p.Policy.Name, "action": p.Policy.Action, "by": r.requestedBy},
+	}
+}
+
+func (r *remedyRun) startEvent(now time.Time) store.Event {
+	return r.event(store.RemedyStarted, "has started: "+r.proposal.actionInWords(), now)
+}
+
+// refusalEvent returns the event for an approval that has started nothing. It is no RemedyFailed, because the
+// policy was not tried.
+func (r *remedyRun) refusalEvent(reason error, now time.Time) store.Event {
+	e := r.event(store.OperationFailed, "was refused: "+ops.FailureMessage(reason), now)
+	e.Data["state"] = ops.RefusedState
+	return e
+}
+
+func (p *Proposal) actionInWords() string { return strings.ReplaceAll(p.Policy.Action, "_", " ") }
+
 // outcome returns the event and the audit log entry for a finished remedy. failure is "" if the remedy succeeded.
 func (r *remedyRun) outcome(failure string, now time.Time) (store.Event, store.Change) {
 	p := &r.proposal
-	e := store.Event{
-		Time: now.UTC(), Type: store.RemedySucceeded, Severity: store.Info, Cluster: p.Cluster,
-		Message: "Policy " + p.Policy.Name + " succeeded: " + strings.ReplaceAll(p.Policy.Action, "_", " "),
-		Data:    map[string]any{"policy": p.Policy.Name, "action": p.Policy.Action, "by": r.requestedBy, "before": r.before, "after": r.after},
-	}
+	e := r.event(store.RemedySucceeded, "succeeded: "+p.actionInWords(), now)
 	c := store.Change{
 		Time: e.Time, User: r.requestedBy, Way: "remediation", Action: p.Policy.Action, Cluster: p.Cluster, Outcome: store.Done,
 		Reason: "before: " + formatFigures(r.before) + "; after: " + formatFigures(r.after),
 	}
 
 	if failure != "" {
-		e.Type, e.Severity, e.Message = store.RemedyFailed, store.Warning, "Policy "+p.Policy.Name+" failed: "+failure
+		e = r.event(store.RemedyFailed, "failed: "+failure, now)
+		e.Severity = store.Warning
 		e.Data["command"] = p.Command // The user can run this command to finish the remedy.
 		c.Outcome, c.Reason = store.Failed, failure+"; "+c.Reason
 	}
+	e.Data["before"], e.Data["after"] = r.before, r.after
 	return e, c
 }
 

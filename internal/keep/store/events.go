@@ -102,6 +102,10 @@ const (
 	RemedySucceeded     EventType = "remedy_succeeded"
 	RemedyFailed        EventType = "remedy_failed"
 	LockLeftBehind      EventType = "lock_left_behind" // the operation that held the lock has probably crashed
+	RemedyStarted       EventType = "remedy_started"
+	OperationStarted    EventType = "operation_started" // a user started it on the page or through the API
+	OperationSucceeded  EventType = "operation_succeeded"
+	OperationFailed     EventType = "operation_failed" // it failed, or was refused or cancelled
 )
 
 // EventTypes lists all types of events.
@@ -111,6 +115,7 @@ var EventTypes = []EventType{
 	PartitionDetected, PartitionHealed, MemberAdded, MemberRemoved, MemberPromoted, MemberStarted, MemberDown, MemberUp, MemberStalled, VersionChanged,
 	AlarmRaised, AlarmCleared, EndpointFailed, EndpointAnswers, EndpointsFound, EndpointsNotFound, KeysChanged, AlertFiring, AlertResolved,
 	BenchmarkFinished, ConfigReloaded, ConfigRejected, RemedyProposed, RemedySucceeded, RemedyFailed, LockLeftBehind,
+	RemedyStarted, OperationStarted, OperationSucceeded, OperationFailed,
 }
 
 // defaultMaxEvents is how many events are kept by default.
@@ -183,6 +188,7 @@ var identifyingData = map[EventType][]string{
 	AlarmRaised: {"alarm"}, AlarmCleared: {"alarm"}, EndpointFailed: {"endpoint"}, EndpointAnswers: {"endpoint"},
 	LeaderChanged: {"term"}, ClusterReplaced: {"to"}, VersionChanged: {"to"}, KeysChanged: {"prefix"}, BenchmarkFinished: {"id"},
 	RemedyProposed: {"policy"}, RemedySucceeded: {"policy"}, RemedyFailed: {"policy"}, LockLeftBehind: {"lock"}, KeysFell: {"continued"},
+	RemedyStarted: {"policy"}, OperationStarted: {"id"}, OperationSucceeded: {"id"}, OperationFailed: {"id"},
 }
 
 // subject returns a string that identifies what the event is about within its cluster. It starts with the event type.

@@ -157,7 +157,7 @@ func assemble(o Options, naming *config.Naming, stored storage) (*App, error) {
 	})}
 	a.naming, naming.LabelsOf = naming, a.fleet.ConfiguredLabels
 	a.benchmarks = jobs.New(o.Logger, events, a.fleet.Configs)
-	a.operations = ops.NewJobs(o.Logger)
+	a.operations = ops.NewJobs(o.Logger, events)
 	a.remedies = remedy.New(remedy.Options{
 		Logger: o.Logger, Views: a.fleet.Latest, Events: events,
 		View: a.fleet.View, Clusters: a.fleet.Configs, Jobs: a.operations,

@@ -126,7 +126,7 @@ func options(t testing.TB, s Fleet) Options {
 		Fleet: s, Exporter: exporter, Logger: slog.New(slog.DiscardHandler),
 		ScrapeCap: func() time.Duration { return time.Second }, Reload: func() error { return nil },
 		Alerts: alert.New(alert.Options{Logger: slog.New(slog.DiscardHandler), Authorize: AuthorizeWebhook, Counts: exporter.Notifications()}), Events: store.NewEvents(0, time.Now(), nil),
-		Benchmarks: &runs{}, Operations: ops.NewJobs(slog.New(slog.DiscardHandler)), Remedies: noPolicies{},
+		Benchmarks: &runs{}, Operations: ops.NewJobs(slog.New(slog.DiscardHandler), nil), Remedies: noPolicies{},
 		Auditor: NewAuditor(nil, nil), Access: func() config.Access {
 			return config.Access{Reading: config.Everybody, Bindings: []config.Binding{{Role: config.Operator, Users: []string{"token:operator"}}}}
 		},

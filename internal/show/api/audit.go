@@ -122,15 +122,8 @@ func (a *api) resultAuditor(w http.ResponseWriter, r *http.Request, job *ops.Job
 // describeJob returns the operation, the ID and the members of a job. The audit log outlives the job, so the
 // ID alone would not do.
 func describeJob(job *ops.Job) string {
-	var members []string
-	for _, step := range job.Plan.Steps {
-		if step.Member != "" && !slices.Contains(members, step.Member) {
-			members = append(members, step.Member)
-		}
-	}
-
 	text := job.Plan.Operation + " " + job.ID
-	if len(members) > 0 {
+	if members := job.Plan.Members(); len(members) > 0 {
 		text += " (" + strings.Join(members, ", ") + ")"
 	}
 	return text

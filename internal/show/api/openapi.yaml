@@ -2345,7 +2345,8 @@ components:
       type: string
       enum: [cluster_connected, cluster_unreachable, cluster_reachable, quorum_lost, quorum_restored, cluster_replaced, leader_changed, split_brain_detected, split_brain_cleared, partition_detected, partition_healed, member_added,
         member_removed, member_promoted, member_started, member_down, member_up, member_stalled, version_changed, alarm_raised, alarm_cleared, endpoint_failed, endpoint_answers, endpoints_found, endpoints_not_found, keys_changed, alert_firing,
-        alert_resolved, benchmark_finished, config_reloaded, config_rejected, remedy_proposed, remedy_succeeded, remedy_failed, lock_left_behind, revision_went_back, member_data_differs, keys_fell]
+        alert_resolved, benchmark_finished, config_reloaded, config_rejected, remedy_proposed, remedy_succeeded, remedy_failed, lock_left_behind, revision_went_back, member_data_differs, keys_fell,
+        remedy_started, operation_started, operation_succeeded, operation_failed]
     Event:
       description: An event.
       type: object
@@ -2361,7 +2362,7 @@ components:
         cluster: {type: string, description: Empty for events of etcd-monitor itself.}
         member: {type: string}
         message: {type: string}
-        data: {type: object, description: Details by name.}
+        data: {type: object, description: 'Details by name. For an operation or a remedy, `by` says who ran it. For `operation_failed`, `state` is failed, refused or cancelled.'}
     Events:
       description: Events, newest first.
       type: object

@@ -71,6 +71,16 @@ func TestPollingAReplicaReturnsEachEventOnce(t *testing.T) {
 			p.other.record(store.AlertFiring, "prod", "x")
 			p.other.record(store.MemberDown, "elsewhere", "y")
 		},
+		"the other runs an operation": func(p *poller, poll func()) {
+			p.other.record(store.OperationStarted, "prod", "x")
+			poll()
+			p.other.record(store.OperationSucceeded, "prod", "y")
+		},
+		"the other runs a remedy": func(p *poller, poll func()) {
+			p.other.record(store.RemedyStarted, "prod", "x")
+			poll()
+			p.other.record(store.OperationFailed, "prod", "y")
+		},
 		"events arrive during the query": func(p *poller, poll func()) {
 			poll()
 			p.db.beforeNextRead = func() {

@@ -66,9 +66,16 @@ func endOfFullPage(events []store.Event, wants func(*store.Event) bool, limit in
 	return 0
 }
 
+// actionEvents are the types of events about what one process has done.
+var actionEvents = []store.EventType{
+	store.BenchmarkFinished,
+	store.RemedyStarted, store.RemedySucceeded, store.RemedyFailed,
+	store.OperationStarted, store.OperationSucceeded, store.OperationFailed,
+}
+
 // isSeenByEveryReplica tells observations of a cluster from what one process has received or done.
 func isSeenByEveryReplica(t store.EventType) bool {
-	return !isAboutAlert(t) && t != store.BenchmarkFinished && t != store.RemedySucceeded && t != store.RemedyFailed
+	return !isAboutAlert(t) && !slices.Contains(actionEvents, t)
 }
 
 func isAboutAlert(t store.EventType) bool { return t == store.AlertFiring || t == store.AlertResolved }
