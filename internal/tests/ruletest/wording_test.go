@@ -118,4 +118,10 @@ func checkBody(t *testing.T, n alerttest.Notification) {
 			t.Errorf("%s, %s: has %q: %v, want %v", n.Channel, n.Title, text, !want, want)
 		}
 	}
+
+	// An alert starts later than its fault, so a bare "since" would misdate the outage.
+	text := strings.ToLower(n.Text)
+	if all, labelled := strings.Count(text, "since"), strings.Count(text, "alert since"); labelled == 0 || labelled != all {
+		t.Errorf("%s, %s: %d of %d start times say that they are the alert's", n.Channel, n.Title, labelled, all)
+	}
 }

@@ -37,7 +37,7 @@ emailConfigs:
     {{else}}{{if or $i (not .Annotations.description) (gt (len .Annotations.summary) 180)}}<p style="margin:0 0 6px"><strong>{{template "etcd.words" .Annotations.summary}}</strong></p>
     {{end}}<p style="margin:0 0 6px">{{template "etcd.words" .Annotations.description}}{{template "etcd.others" slice $ $i}}</p>
     {{if and (ne $action (print .Annotations.command .Annotations.run_on)) (match "^\\PC+$" .Annotations.command) (le (len .Annotations.command) 1000)}}<p style="margin:0 0 6px">Run first: <code style="white-space:pre-wrap">{{.Annotations.command}}</code>{{with .Annotations.run_on}} on {{template "etcd.line" .}}{{end}}</p>
-    {{end}}{{end}}<p style="margin:0 0 6px">{{template "etcd.line" .Labels.alertname}}, {{template "etcd.line" .Labels.severity}}, since {{.StartsAt.UTC.Format "2006-01-02 15:04:05 UTC"}}{{if eq .Status "resolved"}}, resolved {{.EndsAt.UTC.Format "2006-01-02 15:04:05 UTC"}}{{end}}</p>
+    {{end}}{{end}}<p style="margin:0 0 6px">{{template "etcd.line" .Labels.alertname}}, {{template "etcd.line" .Labels.severity}}, alert since {{.StartsAt.UTC.Format "2006-01-02 15:04:05 UTC"}}{{if eq .Status "resolved"}}, resolved {{.EndsAt.UTC.Format "2006-01-02 15:04:05 UTC"}}{{end}}</p>
     <p style="margin:0 0 6px">
     {{template "etcd.email.link" stringSlice "Runbook" .Annotations.runbook_url}}{{template "etcd.email.link" stringSlice "Status page" .Annotations.status_url}}{{template "etcd.email.link" stringSlice "Dashboard" .Annotations.dashboard_url}}{{template "etcd.email.link" stringSlice "Graph" .GeneratorURL}}</p>
     <table style="border-collapse:collapse;font-size:12px;color:#555">
@@ -67,8 +67,8 @@ emailConfigs:
       {{template "etcd.words" .Annotations.description}}{{template "etcd.others" slice $ $i}}
     {{if and (ne $action (print .Annotations.command .Annotations.run_on)) (match "^\\PC+$" .Annotations.command) (le (len .Annotations.command) 1000)}}  run first: {{.Annotations.command}}
     {{with .Annotations.run_on}}  on:        {{template "etcd.line" .}}
-    {{end}}{{end}}{{end}}  since:     {{.StartsAt.UTC.Format "2006-01-02 15:04:05 UTC"}}
-    {{if eq .Status "resolved"}}  resolved:  {{.EndsAt.UTC.Format "2006-01-02 15:04:05 UTC"}}
+    {{end}}{{end}}{{end}}  alert since: {{.StartsAt.UTC.Format "2006-01-02 15:04:05 UTC"}}
+    {{if eq .Status "resolved"}}  resolved:    {{.EndsAt.UTC.Format "2006-01-02 15:04:05 UTC"}}
     {{end}}{{template "etcd.text.link" stringSlice "runbook:" .Annotations.runbook_url}}{{template "etcd.text.link" stringSlice "status:" .Annotations.status_url}}{{template "etcd.text.link" stringSlice "dashboard:" .Annotations.dashboard_url}}{{template "etcd.text.link" stringSlice "graph:" .GeneratorURL}}  labels:    {{range $j, $label := .Labels.SortedPairs}}{{if lt $j 30}}{{if $j}}, {{end}}{{template "etcd.line" $label.Name}}="{{template "etcd.line" $label.Value}}"{{end}}{{end}}
 
     {{else}}{{if eq (len $shown) 20}}Showing {{$i}} of {{len $}} alerts.
@@ -111,8 +111,8 @@ pagerdutyConfigs:
           {{template "etcd.words" .Annotations.description}}{{template "etcd.others" slice $ $i}}
         {{if and (ne $action (print .Annotations.command .Annotations.run_on)) (match "^\\PC+$" .Annotations.command) (le (len .Annotations.command) 1000)}}  run first: {{.Annotations.command}}
         {{with .Annotations.run_on}}  on:        {{template "etcd.line" .}}
-        {{end}}{{end}}{{end}}  since:     {{.StartsAt.UTC.Format "2006-01-02 15:04:05 UTC"}}
-        {{if eq .Status "resolved"}}  resolved:  {{.EndsAt.UTC.Format "2006-01-02 15:04:05 UTC"}}
+        {{end}}{{end}}{{end}}  alert since: {{.StartsAt.UTC.Format "2006-01-02 15:04:05 UTC"}}
+        {{if eq .Status "resolved"}}  resolved:    {{.EndsAt.UTC.Format "2006-01-02 15:04:05 UTC"}}
         {{end}}{{template "etcd.text.link" stringSlice "runbook:" .Annotations.runbook_url}}{{template "etcd.text.link" stringSlice "status:" .Annotations.status_url}}{{template "etcd.text.link" stringSlice "dashboard:" .Annotations.dashboard_url}}{{template "etcd.text.link" stringSlice "graph:" .GeneratorURL}}  labels:    {{range $j, $label := .Labels.SortedPairs}}{{if lt $j 30}}{{if $j}}, {{end}}{{template "etcd.line" $label.Name}}="{{template "etcd.line" $label.Value}}"{{end}}{{end}}
 
         {{else}}{{if eq (len $shown) 20}}Showing {{$i}} of {{len $}} alerts.
@@ -132,8 +132,8 @@ pagerdutyConfigs:
           {{template "etcd.words" .Annotations.description}}{{template "etcd.others" slice $ $i}}
         {{if and (ne $action (print .Annotations.command .Annotations.run_on)) (match "^\\PC+$" .Annotations.command) (le (len .Annotations.command) 1000)}}  run first: {{.Annotations.command}}
         {{with .Annotations.run_on}}  on:        {{template "etcd.line" .}}
-        {{end}}{{end}}{{end}}  since:     {{.StartsAt.UTC.Format "2006-01-02 15:04:05 UTC"}}
-        {{if eq .Status "resolved"}}  resolved:  {{.EndsAt.UTC.Format "2006-01-02 15:04:05 UTC"}}
+        {{end}}{{end}}{{end}}  alert since: {{.StartsAt.UTC.Format "2006-01-02 15:04:05 UTC"}}
+        {{if eq .Status "resolved"}}  resolved:    {{.EndsAt.UTC.Format "2006-01-02 15:04:05 UTC"}}
         {{end}}{{template "etcd.text.link" stringSlice "runbook:" .Annotations.runbook_url}}{{template "etcd.text.link" stringSlice "status:" .Annotations.status_url}}{{template "etcd.text.link" stringSlice "dashboard:" .Annotations.dashboard_url}}{{template "etcd.text.link" stringSlice "graph:" .GeneratorURL}}  labels:    {{range $j, $label := .Labels.SortedPairs}}{{if lt $j 30}}{{if $j}}, {{end}}{{template "etcd.line" $label.Name}}="{{template "etcd.line" $label.Value}}"{{end}}{{end}}
 
         {{else}}{{if eq (len $shown) 20}}Showing {{$i}} of {{len $}} alerts.
