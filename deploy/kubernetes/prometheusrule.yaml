@@ -701,23 +701,29 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
         # Configured endpoints that have not responded since the exporter started. If members
-        # advertise other addresses, it is unknown which member such an endpoint is.
+        # advertise other addresses, it is unknown which member such an endpoint is. The last sample
+        # counts only while no exporter reports, because the series also ends when the endpoint responds.
         - record: etcd_monitor:endpoint_never_reached
           expr: |-
             max by (cluster, endpoint) (label_replace(label_join(
               etcd_monitor_member_unreachable{member="",reason=~"dns|refused|unreachable|timeout"}
               or last_over_time(etcd_monitor_member_unreachable{member="",reason=~"dns|refused|unreachable|timeout"}[1m])
+              unless on (cluster) etcd_monitor_cluster_up
             , "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")) == 1 unless on (cluster, endpoint) label_replace(label_join(last_over_time(etcd_monitor_member_unreachable{member!=""}[2m]), "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")
         # If all members are up, the endpoint is out of date, or its member never joined. That matters
-        # only if it leaves the cluster with fewer than three.
+        # only if it leaves the cluster with fewer than three. The alert is held for three minutes while no
+        # exporter reports. With keep_firing_for, it would go on saying that a working endpoint has never responded.
         - alert: EtcdMemberDown
           expr: |-
             etcd_monitor:endpoint_never_reached and on (cluster) (
               (last_over_time(etcd_monitor_member_configured[3m]) unless on (cluster, member) last_over_time(etcd_monitor_member_up[2m]))
               or last_over_time(etcd_monitor_cluster_voters[3m]) < 3
+            ) or on (cluster, endpoint) (
+              group by (cluster, endpoint) (ALERTS{alertname="EtcdMemberDown",kind="endpoint_down",alertstate="firing"})
+              and on (cluster, endpoint) last_over_time(etcd_monitor:endpoint_never_reached[3m])
+              unless on (cluster) etcd_monitor_cluster_up
             )
           for: 3m
-          keep_firing_for: 3m
           labels: {severity: warning, origin: exporter, kind: endpoint_down, type: cluster_health}
           annotations:
             summary: 'The endpoint {{ $labels.endpoint }} of etcd cluster {{ $labels.cluster }} is not responding.'

@@ -137,6 +137,38 @@ tests:
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
 
+  # The exporter has restarted during an outage. The member m2 stays unknown throughout.
+  - name: the warning about an endpoint ends when it responds, but not when a scrape is lost
+    interval: 15s
+    input_series:
+      # It responds after two and a half minutes, before the alert is due.
+      - {series: 'etcd_monitor_cluster_up{cluster="early",instance="a:8080",job="etcd-monitor"}', values: '1x60'}
+      - {series: 'etcd_monitor_member_configured{cluster="early",member="m2",instance="a:8080",job="etcd-monitor"}', values: '0x60'}
+      - {series: 'etcd_monitor_member_unreachable{cluster="early",member="",endpoint="https://etcd-3.example:2379",reason="refused",instance="a:8080",job="etcd-monitor"}', values: '1x9 stale'}
+      # It responds after five minutes.
+      - {series: 'etcd_monitor_cluster_up{cluster="late",instance="a:8080",job="etcd-monitor"}', values: '1x60'}
+      - {series: 'etcd_monitor_member_configured{cluster="late",member="m2",instance="a:8080",job="etcd-monitor"}', values: '0x60'}
+      - {series: 'etcd_monitor_member_unreachable{cluster="late",member="",endpoint="https://etcd-3.example:2379",reason="refused",instance="a:8080",job="etcd-monitor"}', values: '1x19 stale'}
+      # It never responds, and the exporter is away from the fifth minute to the eighth.
+      - {series: 'etcd_monitor_cluster_up{cluster="gap",instance="a:8080",job="etcd-monitor"}', values: '1x19 stale _x11 1x28'}
+      - {series: 'etcd_monitor_member_configured{cluster="gap",member="m2",instance="a:8080",job="etcd-monitor"}', values: '0x19 stale _x11 0x28'}
+      - {series: 'etcd_monitor_member_unreachable{cluster="gap",member="",endpoint="https://etcd-3.example:2379",reason="refused",instance="a:8080",job="etcd-monitor"}', values: '1x19 stale _x11 1x28'}
+      # The exporter does not return.
+      - {series: 'etcd_monitor_cluster_up{cluster="gone",instance="a:8080",job="etcd-monitor"}', values: '1x19 stale'}
+      - {series: 'etcd_monitor_member_configured{cluster="gone",member="m2",instance="a:8080",job="etcd-monitor"}', values: '0x19 stale'}
+      - {series: 'etcd_monitor_member_unreachable{cluster="gone",member="",endpoint="https://etcd-3.example:2379",reason="refused",instance="a:8080",job="etcd-monitor"}', values: '1x19 stale'}
+    promql_expr_test:
+      - {eval_time: 4m, expr: 'count_over_time(ALERTS{cluster="early",alertname="EtcdMemberDown",alertstate="firing"}[4m])', exp_samples: []}
+      - eval_time: 4m45s
+        expr: count by (cluster) (ALERTS{alertname="EtcdMemberDown",alertstate="firing"})
+        exp_samples: [{value: 1, labels: '{cluster="late"}'}, {value: 1, labels: '{cluster="gap"}'}, {value: 1, labels: '{cluster="gone"}'}]
+      - eval_time: 5m15s
+        expr: count by (cluster) (ALERTS{alertname="EtcdMemberDown",alertstate="firing"})
+        exp_samples: [{value: 1, labels: '{cluster="gap"}'}, {value: 1, labels: '{cluster="gone"}'}]
+      - eval_time: 9m
+        expr: count by (cluster) (ALERTS{alertname="EtcdMemberDown",alertstate="firing"})
+        exp_samples: [{value: 1, labels: '{cluster="gap"}'}]
+
   - name: a member that another exporter reaches is up
     interval: 15s
     input_series:

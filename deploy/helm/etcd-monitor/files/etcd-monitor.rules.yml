@@ -564,15 +564,19 @@ groups:
           max by («cluster:», endpoint«keep:, LABEL») (label_replace(label_join(
             etcd_monitor_member_unreachable{member="",reason=~"dns|refused|unreachable|timeout"}
             or last_over_time(etcd_monitor_member_unreachable{member="",reason=~"dns|refused|unreachable|timeout"}[1m])
+            unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_up
           , "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")) == 1 unless on («cluster:», endpoint«keep:, LABEL») label_replace(label_join(last_over_time(etcd_monitor_member_unreachable{member!=""}[2m]), "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")
       - alert: EtcdMemberDown
         expr: |-
           etcd_monitor:endpoint_never_reached and on («cluster:»«keep:, LABEL») (
             (last_over_time(etcd_monitor_member_configured[3m]) unless on («cluster:», member«keep:, LABEL») last_over_time(etcd_monitor_member_up[2m]))
             or last_over_time(etcd_monitor_cluster_voters[3m]) < 3
+          ) or on («cluster:», endpoint«keep:, LABEL») (
+            group by («cluster:», endpoint«keep:, LABEL») (ALERTS{alertname="EtcdMemberDown",kind="endpoint_down",alertstate="firing"})
+            and on («cluster:», endpoint«keep:, LABEL») last_over_time(etcd_monitor:endpoint_never_reached[3m])
+            unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_up
           )
         for: 3m
-        keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: endpoint_down, type: cluster_health}
         annotations:
           summary: 'The endpoint {{ $labels.endpoint }} of etcd cluster {{ $labels.«cluster:» }} is not responding.'
