@@ -36,6 +36,8 @@ pushgateway) module=pushgateway package=github.com/prometheus/pushgateway ;;
 node_exporter) module=nodeexporter package=github.com/prometheus/node_exporter ;;
 # An S3-compatible server that keeps buckets in a directory.
 versitygw) module=versitygw package=github.com/versity/versitygw/cmd/versitygw ;;
+# Generates the rules of the SLO that the manual prints.
+sloth) module=sloth package=github.com/slok/sloth/cmd/sloth ;;
 # Only for make soak.
 victoria-metrics | vmalert) module=victoriametrics package=github.com/VictoriaMetrics/VictoriaMetrics/app/$name ;;
 etcd-benchmark) module=etcdbench package=go.etcd.io/etcd/v3/tools/benchmark ;;
@@ -50,7 +52,7 @@ operator-crds) module=kubernetes package=sigs.k8s.io/controller-tools/cmd/contro
 # Only for make test-operator.
 prometheus-operator) module=operator package=github.com/prometheus-operator/prometheus-operator/cmd/operator ;;
 *)
-  echo "usage: tools/build.sh [-n] actionlint|go-licenses|nfpm|cyclonedx-gomod|golangci-lint|promtool|prometheus|alertmanager|alertmanager027|amtool|prometheus-replay|alertmanager-replay|pushgateway|node_exporter|versitygw|victoria-metrics|vmalert|etcd-benchmark|dashboard-schema|kubernetes|kwok|controller-gen|operator-crds|prometheus-operator" >&2
+  echo "usage: tools/build.sh [-n] actionlint|go-licenses|nfpm|cyclonedx-gomod|golangci-lint|promtool|prometheus|alertmanager|alertmanager027|amtool|prometheus-replay|alertmanager-replay|pushgateway|node_exporter|versitygw|sloth|victoria-metrics|vmalert|etcd-benchmark|dashboard-schema|kubernetes|kwok|controller-gen|operator-crds|prometheus-operator" >&2
   exit 2
   ;;
 esac

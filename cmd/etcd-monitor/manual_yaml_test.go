@@ -115,6 +115,8 @@ func (c *yamlChecker) check(text string) (kind string, err error) {
 		return "object of Kubernetes", c.object(o)
 	case has("tests"):
 		return "test of rules", nil // TestManualRuleTestingExampleWorks runs it
+	case has("slos"):
+		return "SLO", nil // The tests in ruletest/slo_test.go run it.
 	case has("scrape_configs", "rule_files"):
 		return "configuration of Prometheus", c.prometheus(o)
 	case has("relabel_configs", "metric_relabel_configs"):

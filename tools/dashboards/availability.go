@@ -2,7 +2,7 @@ package main
 
 const availabilitySeries = "etcd_monitor:availability:ratio"
 
-const aboutAvailability = "Share of the selected range with a quorum and no alarm that blocks writes. Unobserved time is left out. Requires the rules."
+const aboutAvailability = "Share of the range with a quorum and no alarm that blocks writes. Unobserved time, as in a power cut, is left out. Requires the rules."
 
 // availabilityQuery returns a query for the availability in the dashboard's range. It rounds down, because Grafana
 // would round a short outage in a long range up to 100%.

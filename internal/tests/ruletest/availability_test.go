@@ -135,15 +135,15 @@ func witnessSeries(r *rand.Rand, cluster, scrape int, witnesses []witness) (line
 	return lines
 }
 
-// judgeAvailability has promtool evaluate the rules, and expects no result from any of the queries at the end of the run.
-func judgeAvailability(t *testing.T, evaluation, inputs string, queries ...string) {
+// judgeAtEndOfRun has promtool evaluate the rules, and expects no result from any of the queries at the end of the run.
+func judgeAtEndOfRun(t *testing.T, rules []rule, evaluation, inputs string, queries ...string) {
 	t.Helper()
 	text := fmt.Sprintf("rule_files: [../rules.yml]\nevaluation_interval: %s\ntests:%s %q\n    interval: 1s\n", evaluation, nextTest, t.Name()) +
 		"    input_series:\n" + inputs + "    promql_expr_test:\n"
 	for _, query := range queries {
 		text += expectation(fmt.Sprint(runEnd, "s"), query)
 	}
-	promtool(t, "test", "rules", withRules(t, map[string][]rule{"rules.yml": rulesOf(t, exporterRules)}, "test.yml", text)[0])
+	promtool(t, "test", "rules", withRules(t, map[string][]rule{"rules.yml": rules}, "test.yml", text)[0])
 }
 
 var overRun = fmt.Sprintf("%s[%ds]", availabilityRecord, runLength)
@@ -184,7 +184,7 @@ func TestRecordedAvailabilityIsCloseToTheTruth(t *testing.T) {
 						inputs += witnessSeries(r, run, c.scrape, setup(r, outages)) +
 							input("truth", fmt.Sprintf(`cluster="%d"`, run), fmt.Sprintf("_x%d %g", runEnd, truth))
 					}
-					judgeAvailability(t, c.evaluation, inputs, fmt.Sprintf("%s and abs(%[1]s) > %g", points, limit), "truth unless "+points)
+					judgeAtEndOfRun(t, rulesOf(t, exporterRules), c.evaluation, inputs, fmt.Sprintf("%s and abs(%[1]s) > %g", points, limit), "truth unless "+points)
 				}
 			})
 		}
@@ -225,7 +225,7 @@ func TestRecordedAvailabilityNeitherInventsNorHides(t *testing.T) {
 			t.Run(fmt.Sprintf("%s/%ds", name, scrape), func(t *testing.T) {
 				t.Parallel()
 				r := rand.New(rand.NewPCG(2, uint64(scrape)))
-				judgeAvailability(t, "10s", witnessSeries(r, 0, scrape, c.witnesses), c.wrong)
+				judgeAtEndOfRun(t, rulesOf(t, exporterRules), "10s", witnessSeries(r, 0, scrape, c.witnesses), c.wrong)
 			})
 		}
 	}
