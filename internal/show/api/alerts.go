@@ -8,7 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/docs"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 	"github.com/etcd-monitor/etcd-monitor/internal/show/alert"
@@ -162,7 +164,31 @@ func (a *api) alertHistory(q *apiRequest) (any, error) {
 
 	slices.SortStableFunc(list, func(x, y alertJSON) int { return y.LastSeen.Compare(x.LastSeen) })
 	list = list[:min(len(list), limit)]
-	return counted("history", list, known("source", "webhook")), nil
+
+	var whyEmpty string
+	if len(list) == 0 && !a.Alerts.HasReceived() {
+		whyEmpty = a.explainSilentWebhook()
+	}
+	return counted("history", list, known("source", "webhook"), known("why_empty", whyEmpty)), nil
+}
+
+// explainSilentWebhook says why the webhook may have received nothing, and which settings are missing. Without
+// it, an empty history would read as proof that no alert has fired.
+func (a *api) explainSilentWebhook() string {
+	text := "Alertmanager has sent nothing to " + WebhookPath + " since etcd-monitor started, and only that fills this history. " +
+		"Either no alert has fired, or Alertmanager has no working route to that webhook."
+
+	console := config.Console{Enabled: true}
+	if f := a.Configuration(); f != nil {
+		console = f.Alerts().Console
+	}
+	if console.TokenFile == "" {
+		text += " Set alertmanager.webhook_token_file: without a token or a login, alerts are accepted only at localhost."
+	}
+	if !console.Enabled {
+		text += " Set alerts.console.enabled to true: without it, the generated configuration has no such route."
+	}
+	return text + " See " + docs.URL + "api.md#history-of-alerts"
 }
 
 // silenceOf returns the JSON form of an Alertmanager silence.

@@ -6,11 +6,16 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 	"github.com/etcd-monitor/etcd-monitor/internal/show/alert"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 )
 
 // Responses of Alertmanager 0.34.
@@ -84,7 +89,39 @@ func TestAlertsFallBackToWebhook(t *testing.T) {
 			t.Errorf("%s: %s", path, got)
 		}
 	}
+	if why := answerOf(t, h, "/api/v1/alerts/history?severity=info")["why_empty"]; why != "" {
+		t.Errorf("only the filter has emptied the history, but: %v", why)
+	}
 	if got := fmt.Sprint(answerOf(t, h, "/api/v1/clusters")); !strings.Contains(got, "alerts:1") {
 		t.Errorf("clusters: %s", got)
+	}
+}
+
+func TestEmptyAlertHistorySaysWhatToSet(t *testing.T) {
+	t.Parallel()
+	token := filepath.Join(t.TempDir(), "token")
+	etcdtest.OK(t, os.WriteFile(token, []byte("secret"), 0o600))
+	withToken := fmt.Sprintf("alertmanager: {webhook_token_file: %q}\n", token)
+	const withoutConsole = "alerts: {console: {enabled: false}}\n"
+
+	for text, want := range map[string]string{
+		"{}":                       "alertmanager.webhook_token_file",
+		withoutConsole:             "alertmanager.webhook_token_file alerts.console.enabled",
+		withoutConsole + withToken: "alerts.console.enabled",
+		withToken:                  "",
+	} {
+		file := filepath.Join(t.TempDir(), "monitor.yml")
+		etcdtest.OK(t, os.WriteFile(file, []byte(text), 0o600))
+		settings, _, err := config.Load(file, config.Overrides{})
+		etcdtest.OK(t, err)
+		h := serve(t, &stub{views: []fleet.View{seen("prod")}}, func(o *Options) {
+			o.Configuration = func() *config.File { return settings }
+		})
+
+		why, _ := answerOf(t, h, "/api/v1/alerts/history")["why_empty"].(string)
+		keys := regexp.MustCompile(`alert\w+(\.\w+)+`).FindAllString(why, -1)
+		if !strings.Contains(why, WebhookPath) || strings.Join(keys, " ") != want {
+			t.Errorf("with %s, the reason should name the webhook and the keys %q: %q", text, want, why)
+		}
 	}
 }

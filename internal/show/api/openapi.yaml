@@ -2305,7 +2305,7 @@ components:
       description: The last starts and ends of alerts that Alertmanager has sent to the webhook, newest first.
       type: object
       additionalProperties: false
-      required: [history, count, source]
+      required: [history, count, source, why_empty]
       properties:
         history:
           type: array
@@ -2314,6 +2314,7 @@ components:
         source:
           type: string
           enum: [webhook]
+        why_empty: {type: string, description: 'If the list is empty and the webhook has received nothing since the start, the possible reasons and what to set. Otherwise empty.'}
     Silence:
       description: A silence of Alertmanager.
       type: object

@@ -106,6 +106,7 @@ func (s debianServer) followGuide(hurry func()) {
 
 	s.awaitTestAlerts("slack", "ours")
 	s.awaitTitle("slack", "[WARNING] EtcdMemberDown", "etcd cluster main")
+	s.await("curl -fsS http://10.0.0.1:8080/api/v1/alerts/history | grep EtcdMemberDown")
 
 	silence := s.blocks("tasks.md", "Restart one member at a time")[0]
 	s.sh(strings.Replace(silence, "cluster=prod", "cluster=main", 1))
