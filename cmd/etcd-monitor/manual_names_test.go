@@ -19,7 +19,7 @@ import (
 var foreignFlags = []string{
 	"persistence.file",   // Pushgateway
 	"conns", "fdatasync", // etcd's benchmark, fio
-	"rules.alert.for-grace-period",                                         // Prometheus
+	"rules.alert.for-grace-period", "storage.tsdb.retention.time", // Prometheus
 	"enable-feature",                                                       // Alertmanager
 	"force-confold",                                                        // dpkg
 	"no-block",                                                             // systemctl
