@@ -26,6 +26,7 @@ compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || install "writing his
 has pgbouncer || install "writing history through it will not be tested" pgbouncer
 has containerd || install "the chart will not be tested on a real node" containerd runc
 [[ -e /usr/share/keyrings/debian-archive-keyring.gpg ]] || install "the guide will not be tested on a server" debian-archive-keyring
+has curl || install "the test of the guide on a server will fail" curl
 has strace || install "no system call can be slowed down" strace
 has fio || install "make soak will not compare benchmark disk with it" fio
 has iostat || install "make drills will skip the steps with iostat and pidstat" sysstat
