@@ -2041,15 +2041,17 @@ components:
       description: How available a cluster was. It is available while it confirms a quorum and no alarm blocks writes.
       type: object
       additionalProperties: false
-      required: [cluster, from, to, availability, available_seconds, unavailable_seconds, unobserved_seconds, partial, outages, unavailable]
+      required: [cluster, from, to, availability, availability_at_most, available_seconds, unavailable_seconds, unobserved_seconds, gap_seconds, partial, outages, unavailable]
       properties:
         cluster: {type: string}
         from: {type: string, format: date-time}
         to: {type: string, format: date-time, description: No later than the last check of the cluster.}
-        availability: {type: number, nullable: true, description: 'The available share of the observed time, from 0 to 1; null if nothing was observed.'}
+        availability: {type: number, nullable: true, description: 'The available share of the observed time and of gap_seconds, from 0 to 1; null if nothing was observed.'}
+        availability_at_most: {type: number, nullable: true, description: 'The same, if the cluster was available during gap_seconds.'}
         available_seconds: {type: number}
         unavailable_seconds: {type: number}
         unobserved_seconds: {type: number, description: Time that could not be judged or was not recorded.}
+        gap_seconds: {type: number, description: 'The part of unobserved_seconds in which no exporter was watching, and an outage cannot be ruled out.'}
         partial: {type: boolean, description: 'The storage returned only a part of this time, so the rest counts as unobserved.'}
         outages:
           type: array
@@ -2347,7 +2349,7 @@ components:
       enum: [cluster_connected, cluster_unreachable, cluster_reachable, quorum_lost, quorum_restored, cluster_replaced, leader_changed, split_brain_detected, split_brain_cleared, partition_detected, partition_healed, member_added,
         member_removed, member_promoted, member_started, member_down, member_up, member_stalled, version_changed, alarm_raised, alarm_cleared, endpoint_failed, endpoint_answers, endpoints_found, endpoints_not_found, keys_changed, alert_firing,
         alert_resolved, benchmark_finished, config_reloaded, config_rejected, remedy_proposed, remedy_succeeded, remedy_failed, lock_left_behind, revision_went_back, member_data_differs, keys_fell,
-        remedy_started, operation_started, operation_succeeded, operation_failed]
+        remedy_started, operation_started, operation_succeeded, operation_failed, member_defragmenting, member_defragmented]
     Event:
       description: An event.
       type: object
