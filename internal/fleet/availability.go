@@ -113,7 +113,7 @@ func (m *monitor) finishRecord(ctx context.Context) {
 	if ctx.Err() != nil && cluster.IsTrue(r.Verdict.HasQuorum) {
 		m.recordUnfinished(withoutSilentMembers(r))
 	}
-	m.publishHeld(false, false)
+	m.publishHeld(m.journal.order())
 
 	a, now := &m.availability, time.Now()
 	if current, _ := a.state(); m.wasWatching(current.To, now) {
@@ -139,7 +139,7 @@ func withoutSilentMembers(r observe.Round) observe.Round {
 
 // recordUnfinished adds a round that is still running to the timeline and the journal. The caller must hold recordMu.
 func (m *monitor) recordUnfinished(r observe.Round) {
-	if !m.recall.covers(r.Start) {
+	if !m.recall.covers(&r.Verdict) {
 		return
 	}
 

@@ -74,7 +74,7 @@ func (s lastState) mayBeDefragmented(v *cluster.Verdict) (members []cluster.ID) 
 // refreshForDefragmentation reads the members' metrics, unless that is turned off.
 func (m *monitor) refreshForDefragmentation(ctx context.Context, members []cluster.ID) {
 	if cfg, schedule := m.settings(); schedule.Digest && !cfg.NoMemberMetrics {
-		m.metricsReader().Refresh(ctx, membermetrics.Want{Priority: membermetrics.Urgent, Awaited: members})
+		m.metricsReader().Refresh(ctx, membermetrics.Want{Priority: membermetrics.Urgent, Awaited: members, OnlyAwaited: true})
 	}
 }
 

@@ -25,39 +25,32 @@ type faults map[fault]time.Time
 // memberFaults are the ways in which a member stops serving.
 var memberFaults = []store.EventType{store.MemberDown, store.PartitionDetected, store.MemberDefragmenting}
 
-// faultEnds maps the event that begins a fault to the one that ends it.
-var faultEnds = map[store.EventType]store.EventType{
-	store.MemberDown: store.MemberUp, store.PartitionDetected: store.PartitionHealed, store.MemberDefragmenting: store.MemberDefragmented,
-	store.QuorumLost: store.QuorumRestored, store.ClusterUnreachable: store.ClusterReachable,
-}
+// clusterFaults are the ways in which the cluster does.
+var clusterFaults = []store.EventType{store.QuorumLost, store.ClusterUnreachable}
 
 func isFailure(e *event) bool {
 	return slices.Contains(memberFaults, e.Type) || e.Type == store.EndpointFailed
 }
 
 func isRepair(e *event) bool {
-	ends := func(kind store.EventType) bool { return faultEnds[kind] == e.Type }
-	return slices.ContainsFunc(memberFaults, ends) || e.Type == store.EndpointAnswers
+	return slices.ContainsFunc(memberFaults, e.Type.Ends) || e.Type == store.EndpointAnswers
 }
 
 // isBadEffect and isGoodEffect report whether the event is what members' failures or repairs do to the cluster.
-func isBadEffect(e *event) bool {
-	return e.Type == store.QuorumLost || e.Type == store.ClusterUnreachable
-}
+func isBadEffect(e *event) bool { return slices.Contains(clusterFaults, e.Type) }
 
 func isGoodEffect(e *event) bool {
-	return e.Type == store.QuorumRestored || e.Type == store.ClusterReachable || e.Type == store.LeaderChanged
+	return slices.ContainsFunc(clusterFaults, e.Type.Ends) || e.Type == store.LeaderChanged
 }
 
 // note updates the faults with an event that has been listed.
 func (f faults) note(e *event) {
-	for begin, end := range faultEnds {
-		switch e.Type {
-		case begin:
-			f[fault{begin, e.memberID}] = e.Time
-		case end:
-			delete(f, fault{begin, e.memberID})
-		default:
+	for _, kind := range slices.Concat(memberFaults, clusterFaults) {
+		switch {
+		case e.Type == kind:
+			f[fault{kind, e.memberID}] = e.Time
+		case e.Type.Ends(kind):
+			delete(f, fault{kind, e.memberID})
 		}
 	}
 }
@@ -70,19 +63,28 @@ func (f faults) serves(member cluster.ID) bool {
 	})
 }
 
-// explain reports whether the faults that are listed so far fit an effect.
-func (f faults) explain(effect *event, voters []cluster.ID) bool {
-	serving := lists.Count(voters, f.serves)
-	enoughServe := serving >= cluster.QuorumSize(len(voters))
+// A voter is unseen if we have never known whether it is up.
+type voter struct {
+	id     cluster.ID
+	unseen bool
+}
+
+// explain reports whether the faults that are listed so far fit an effect. An unseen voter explains neither a loss
+// nor a recovery.
+func (f faults) explain(effect *event, voters []voter) bool {
+	mayServe := lists.Count(voters, func(v voter) bool { return f.serves(v.id) })
+	serve := lists.Count(voters, func(v voter) bool { return f.serves(v.id) && !v.unseen })
+	quorum, noneIsMissing := cluster.QuorumSize(len(voters)), mayServe == len(voters)
+
 	switch effect.Type {
 	case store.QuorumLost:
-		return !enoughServe
+		return mayServe < quorum
 	case store.QuorumRestored:
-		return enoughServe || len(voters) == 0
+		return serve >= quorum || noneIsMissing
 	case store.LeaderChanged:
-		return f.serves(effect.memberID) && (enoughServe || len(voters) == 0)
+		return f.serves(effect.memberID) && (serve >= quorum || noneIsMissing)
 	case store.ClusterReachable:
-		return serving > 0 || len(voters) == 0
+		return serve > 0 || noneIsMissing
 	default: // If nothing responds, every failure is a part of the cause.
 		return false
 	}
@@ -100,7 +102,7 @@ type eventOrder struct {
 // inCausalOrder sorts events by their times, and puts before each effect the members' events that explain it. The
 // effects keep their order. A failure delays its effect. A recovery instead proves that enough members had returned
 // by then, which are taken to be those that responded first.
-func inCausalOrder(events []event, before faults, voters []cluster.ID) eventOrder {
+func inCausalOrder(events []event, before faults, voters []voter) eventOrder {
 	isEffect := func(e event) bool { return isBadEffect(&e) || isGoodEffect(&e) }
 	effects, others := lists.Filter(events, isEffect), slices.DeleteFunc(slices.Clone(events), isEffect)
 	slices.SortStableFunc(others, func(a, b event) int { return a.Time.Compare(b.Time) })

@@ -1,7 +1,7 @@
 package fleet
 
-// This file dates a round's events. An event gets the time of the earliest evidence for it, and never an estimate, so
-// that it does not lie before what happened.
+// This file dates a round's events. An event gets the time of the earliest evidence for it, so that it does not lie
+// before what happened. Only where that would put it out of order do inCausalOrder and store.Events.Add move it.
 
 import (
 	"cmp"

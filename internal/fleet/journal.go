@@ -70,17 +70,34 @@ func (m *monitor) drainJournal() {
 	j := &m.journal
 	for len(j.queue) > 0 && !j.awaitsMetrics {
 		r := &j.queue[0]
-		if suspects := j.state.mayBeDefragmented(&r.verdict); len(suspects) > 0 && !r.hasMetrics {
-			r.hasMetrics = true
+		if !r.hasMetrics && len(j.state.mayBeDefragmented(&r.verdict)) > 0 {
+			suspects := j.takeSuspects()
 			j.awaitsMetrics = j.fetches.Go(func() { m.fetchForJournal(suspects) })
 			continue
 		}
 
 		j.advance(r, len(m.config().Endpoints), m.metrics.Digests())
-		mayWait := time.Since(j.heldSince) < maxEventDelay
-		m.publishHeld(mayWait && r.unfinished, mayWait)
+		order := j.order()
+		lacksCause := order.recoveryUnexplained || (order.lossUnexplained && r.unfinished)
 		j.queue = slices.Delete(j.queue, 0, 1)
+
+		if lacksCause && time.Since(j.heldSince) < maxEventDelay {
+			background.Wake(m.availability.wake)
+			continue
+		}
+		m.publishHeld(order)
 	}
+}
+
+// takeSuspects returns the members whose metrics the queued rounds need. One request serves all of these rounds, so
+// that the queue cannot grow while requests hang.
+func (j *journal) takeSuspects() (members []cluster.ID) {
+	for i := range j.queue {
+		r := &j.queue[i]
+		r.hasMetrics = true
+		members = append(members, j.state.mayBeDefragmented(&r.verdict)...)
+	}
+	return members
 }
 
 // fetchForJournal reads the members' metrics, and then goes on with the queue.
@@ -116,34 +133,24 @@ func (j *journal) advance(r *queuedRound, endpoints int, digests map[cluster.ID]
 
 // turnsSinceMemory adapts the timeline's turns if the quorum was already lost when the timeline began.
 func (j *journal) turnsSinceMemory(v *cluster.Verdict, turns []cluster.Turn) []cluster.Turn {
-	if !j.remembersLostQuorum {
+	if !j.remembersLostQuorum || (len(turns) == 0 && !cluster.IsTrue(v.HasQuorum)) {
 		return turns
 	}
 
-	if i := slices.IndexFunc(turns, func(t cluster.Turn) bool { return t.HasQuorum }); i >= 0 {
-		j.remembersLostQuorum = false
-		return turns[i:]
-	}
-	if len(turns) > 0 { // The timeline now knows of the loss, and will report its end.
-		j.remembersLostQuorum = false
-		return nil
-	}
-	if cluster.IsTrue(v.HasQuorum) {
-		j.remembersLostQuorum = false
+	// The loss has been listed. Once the timeline knows of it too, it reports the end itself.
+	j.remembersLostQuorum = false
+	if len(turns) == 0 {
 		return []cluster.Turn{{At: v.Moment(), HasQuorum: true}}
 	}
-	return nil
+	return slices.DeleteFunc(slices.Clone(turns), func(t cluster.Turn) bool { return t == turns[0] && !t.HasQuorum })
 }
 
-// publishHeld publishes the held events, unless they may wait for the cause of a lost quorum or of a recovery. The
-// caller must hold recordMu.
-func (m *monitor) publishHeld(lossMayWait, recoveryMayWait bool) {
+// order returns the held events in the order in which they would now be published.
+func (j *journal) order() eventOrder { return inCausalOrder(j.held, j.faults(), j.voters()) }
+
+// publishHeld publishes the held events in the given order. The caller must hold recordMu.
+func (m *monitor) publishHeld(order eventOrder) {
 	j := &m.journal
-	order := inCausalOrder(j.held, j.faults(), votersOf(j.track.Seen.List))
-	if (order.lossUnexplained && lossMayWait) || (order.recoveryUnexplained && recoveryMayWait) {
-		background.Wake(m.availability.wake)
-		return
-	}
 
 	// A fault can also end without an event of its own, as when its member is removed.
 	maps.DeleteFunc(order.faults, func(f fault, _ time.Time) bool { return f.member != 0 && !j.state.members[f.member].has(f.kind) })
@@ -160,14 +167,15 @@ func (m *monitor) closeJournal() {
 	m.recordMu.Lock()
 	defer m.recordMu.Unlock()
 	if len(m.journal.held) > 0 {
-		m.publishHeld(false, false)
+		m.publishHeld(m.journal.order())
 	}
 }
 
-func votersOf(list []cluster.ListedMember) (voters []cluster.ID) {
-	for _, m := range list {
+// voters returns the voters in the last member list.
+func (j *journal) voters() (voters []voter) {
+	for _, m := range j.track.Seen.List {
 		if !m.IsLearner {
-			voters = append(voters, m.ID)
+			voters = append(voters, voter{id: m.ID, unseen: !j.state.members[m.ID].up.OK})
 		}
 	}
 	return voters

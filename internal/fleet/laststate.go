@@ -34,10 +34,14 @@ type memberState struct {
 
 // has reports whether the member has the fault that an event of the given type begins.
 func (m memberState) has(kind store.EventType) bool {
-	return map[store.EventType]bool{
-		store.MemberDown: cluster.IsFalse(m.up), store.PartitionDetected: cluster.IsTrue(m.partition),
-		store.MemberDefragmenting: m.defragmentations.running,
-	}[kind]
+	switch kind {
+	case store.MemberDown:
+		return cluster.IsFalse(m.up)
+	case store.PartitionDetected:
+		return cluster.IsTrue(m.partition)
+	default:
+		return kind == store.MemberDefragmenting && m.defragmentations.running
+	}
 }
 
 // isDown reports whether the member with the given label was last known to be down.

@@ -16,13 +16,9 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
-const (
-	// recallGrace is how long after its start a monitor keeps no record if the memory has not been read. Without the
-	// memory, it would list an old fault once more, and one dead endpoint as an outage.
-	recallGrace = 2 * time.Second
-	// recallRetry is the first pause between attempts. A failure usually means that the database is still connecting.
-	recallRetry = 20 * time.Millisecond
-)
+// Without the memory, a monitor would list an old fault once more, and one dead endpoint as an outage. So while the
+// database is opening, the record waits for recallGrace, or for blindRecallGrace if nothing responds.
+const recallGrace, blindRecallGrace = 2 * time.Second, 2 * time.Minute
 
 // recallState says how far the loading of the memory has come.
 type recallState struct {
@@ -30,8 +26,9 @@ type recallState struct {
 	// loaded is closed when the memory has been read, or if there is none. Nothing is stored until then.
 	loaded chan struct{}
 
-	mu       sync.Mutex // guards the field below
-	loadedAt time.Time  // zero until loaded is closed
+	mu         sync.Mutex // guards the fields below
+	loadedAt   time.Time  // zero until loaded is closed
+	hasGivenUp bool       // the record has begun without the memory
 }
 
 func (r *recallState) begin(hasStore bool) {
@@ -56,12 +53,15 @@ func (r *recallState) isLoaded() bool {
 	return !r.loadedAt.IsZero()
 }
 
-// covers reports whether a round that began at the given time had the memory, or had to do without it.
-func (r *recallState) covers(start time.Time) bool {
+// covers reports whether a round had the memory, or must do without it.
+func (r *recallState) covers(v *cluster.Verdict) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	hadMemory := !r.loadedAt.IsZero() && !start.Before(r.loadedAt)
-	return hadMemory || start.Sub(r.began) >= recallGrace
+
+	hadMemory := !r.loadedAt.IsZero() && !v.Start.Before(r.loadedAt)
+	waited := v.Start.Sub(r.began)
+	r.hasGivenUp = r.hasGivenUp || (!hadMemory && ((v.Up && waited >= recallGrace) || waited >= blindRecallGrace))
+	return hadMemory || r.hasGivenUp
 }
 
 // savedMemory is what was last stored.
@@ -83,23 +83,23 @@ func (m *monitor) memoryOwner() store.MemoryOwner {
 
 // awaitRecall waits for the memory during the first moments of the monitor, and reports whether it has been read.
 func (m *monitor) awaitRecall(ctx context.Context) bool {
-	ctx, cancel := context.WithDeadline(ctx, m.recall.began.Add(markLoadTimeout))
+	ctx, cancel := context.WithDeadline(ctx, m.recall.began.Add(maxLoadWait))
 	defer cancel()
 	background.Await(ctx, m.recall.loaded)
 	return m.recall.isLoaded()
 }
 
-// loadMemory makes one attempt to read the stored memory, unless that has been done.
-func (m *monitor) loadMemory(ctx context.Context) {
+// loadMemory reads the stored memory, unless that has been done. It returns false if the archive could not be read.
+func (m *monitor) loadMemory(ctx context.Context) bool {
 	if m.recall.isLoaded() {
-		return
+		return true
 	}
 
 	owner := m.memoryOwner()
 	records, err := m.opts.Archive.Records(ctx, store.RecordFilter{Kind: store.MemoryKind, ID: owner.RecordID()})
 	if err != nil { // The storage layer reports its failures.
 		m.log.Debug("stored memory of the cluster is not available yet", "err", err)
-		return
+		return false
 	}
 
 	for _, r := range records {
@@ -110,30 +110,7 @@ func (m *monitor) loadMemory(ctx context.Context) {
 		m.resume(&memory)
 	}
 	m.recall.finish()
-}
-
-// retryRecall reads the memory if the first attempt has failed. It starts a round when the record may begin, and
-// another if the memory comes later still.
-func (m *monitor) retryRecall(ctx context.Context) {
-	m.awaitMark(ctx)
-	if m.recall.isLoaded() {
-		return
-	}
-
-	var loader sync.WaitGroup
-	defer loader.Wait()
-	loader.Go(func() {
-		for wait := recallRetry; !m.recall.isLoaded() && background.Sleep(ctx, wait); wait = min(wait+recallRetry, archiveRetry) {
-			m.loadMemory(ctx)
-		}
-		background.Wake(m.availability.wake)
-	})
-
-	grace, cancel := context.WithDeadline(ctx, m.recall.began.Add(recallGrace))
-	defer cancel()
-	if loaded := background.Await(grace, m.recall.loaded); !loaded {
-		background.Wake(m.availability.wake)
-	}
+	return true
 }
 
 // inheritMemory continues with what the monitor knew that a reload replaces.
@@ -144,6 +121,7 @@ func (m *monitor) inheritMemory(old *monitor) {
 
 	if len(memory.Members) > 0 {
 		m.resume(&memory)
+		m.journal.remembered = false // Nothing has been missed. No round is running yet, so this needs no lock.
 		m.recall.finish()
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
@@ -272,6 +273,53 @@ func TestMemoryIsDropped(t *testing.T) {
 	}
 }
 
+func TestLateStrangerAtTheEndpointIsNoSplitBrain(t *testing.T) {
+	simulated.Run(t, func(t *testing.T) {
+		r := newRestartRig(t)
+		r.restart(r.kill(0))
+		time.Sleep(5 * time.Second)
+		impersonate(r.members.Server(0))
+		r.members.Server(0).Restart()
+		time.Sleep(30 * time.Second)
+
+		r.wantListed("member_down fake-0, leader_changed fake-1, cluster_connected, cluster_replaced")
+	})
+}
+
+func TestOwnWrongPasswordMakesNoStrangers(t *testing.T) {
+	simulated.Run(t, func(t *testing.T) {
+		began, r := time.Now(), newRestartRig(t)
+		setScripts := func(script fake.Script) {
+			onServers(func(s *fake.Server) { s.SetScript(script) }, 1, 2)(r.members)
+		}
+
+		r.restart(func() {
+			r.kill(0)()
+			setScripts(fake.Script{Before: func(context.Context, string) error { return rpctypes.ErrGRPCUserEmpty }})
+		})
+		time.Sleep(30 * time.Second)
+		if v, a := r.scrape().Verdict, r.availability(began); !v.Up || a.Unavailable > 0 {
+			t.Errorf("up is %t, and the availability %+v", v.Up, a)
+		}
+
+		if v := r.restart(func() { setScripts(fake.Script{}) }).Verdict; !cluster.IsTrue(v.HasQuorum) {
+			t.Errorf("the members are forgotten: %+v", v)
+		}
+	})
+}
+
+func TestVoterThatWasNeverSeenExplainsNoRecovery(t *testing.T) {
+	simulated.Run(t, func(t *testing.T) {
+		r := newRestartRig(t, func(r *restartRig) { r.kill(2)() })
+		r.kill(1)()
+		time.Sleep(20 * time.Second)
+		r.members.Server(1).Restart()
+		time.Sleep(20 * time.Second)
+
+		r.wantListed("cluster_connected, member_down fake-1, quorum_lost, member_up fake-1, leader_changed fake-0, quorum_restored")
+	})
+}
+
 func TestSlowStrangerAtTheEndpointIsNoSplitBrain(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		r := newRestartRig(t)
@@ -334,6 +382,11 @@ func TestMemoryOutlastsAChangeInDiscovery(t *testing.T) {
 			if v := r.scrape().Verdict; v.VotersUp != cluster.Known(2) || !cluster.IsFalse(v.Members[2].Up) {
 				t.Errorf("the member that is no longer listed is %+v", v.Members[2])
 			}
+
+			v := r.restart(func() { etcdtest.OK(t, os.Remove(path)) }).Verdict
+			if cluster.IsTrue(v.HasQuorum) != followsMemberList {
+				t.Errorf("without any endpoint, the quorum is %v", v.HasQuorum)
+			}
 		})
 	}
 }
@@ -366,8 +419,8 @@ func TestLateDatabaseDelaysNoScrapeAndFakesNoOutage(t *testing.T) {
 
 		r.restart(func() { opensIn(time.Minute) })
 		time.Sleep(2 * time.Minute)
-		if v := r.scrape().Verdict; !cluster.IsTrue(v.HasQuorum) {
-			t.Errorf("a memory that comes late is not used: %+v", v)
+		if v, a := r.scrape().Verdict, r.availability(began); !cluster.IsTrue(v.HasQuorum) || a.Unavailable > 0 {
+			t.Errorf("with a memory that comes late, the quorum is %v, and the availability %+v", v.HasQuorum, a)
 		}
 	})
 }

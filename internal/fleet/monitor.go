@@ -42,6 +42,7 @@ type monitor struct {
 	cadence      scrapeCadence
 	cache        viewCache
 	findings     findingTracker
+	firstLoad    firstLoad
 	mark         storedMark
 	recall       recallState
 	blindSpotLog blindSpotLogger
@@ -209,15 +210,18 @@ func (m *monitor) observeRound(ctx context.Context) observe.Round {
 		return observe.Round{Verdict: cluster.Verdict{QuorumUnknown: cluster.UnknownDeadlineTooShort}}
 	}
 	m.discovery.await(ctx)
-	m.awaitMark(ctx)
+	m.awaitStored(ctx)
 
-	// The database is worth a short wait only if a request has failed, because memory may tell whose failure that is.
+	// The database is worth a short wait only if we would otherwise report that nothing responds.
 	hadMemory := m.recall.isLoaded()
-	r := m.observer.Observe(ctx)
-	if !hadMemory && len(r.Verdict.Failed) > 0 && m.awaitRecall(ctx) && ctx.Err() == nil {
-		return m.observer.Observe(ctx)
+	first := m.observer.Observe(ctx)
+	if hadMemory || first.Verdict.Up || !m.awaitRecall(ctx) {
+		return first
 	}
-	return r
+	if second := m.observer.Observe(ctx); ctx.Err() == nil || second.Verdict.Up {
+		return second
+	}
+	return first
 }
 
 // record processes a finished round, whether it came from the schedule or from a
@@ -239,7 +243,7 @@ func (m *monitor) record(r observe.Round) {
 	m.recordReads(&v)
 	m.discardOutdatedHashes(changes, r.NewFindings)
 
-	if findings := revisionEvents(&v, r.NewFindings); m.recall.covers(v.Start) {
+	if findings := revisionEvents(&v, r.NewFindings); m.recall.covers(&v) {
 		m.addToJournal(queuedRound{verdict: v, answers: r.Answers, progress: m.recordAvailability(&v), findings: findings})
 	} else {
 		m.publish(findings...)

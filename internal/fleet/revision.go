@@ -8,29 +8,17 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/keep/store"
 )
 
-const (
-	// markLoadTimeout is how long a cluster's first round waits for the stored revision high-water
-	// mark.
-	markLoadTimeout = 500 * time.Millisecond
-	// markRetry is the initial backoff for loading the stored revision high-water mark. It is short because a
-	// failure usually means only that the database connection is not ready yet. If we waited longer, a
-	// restored cluster's revision could overtake the mark and we would miss the restore.
-	markRetry = 100 * time.Millisecond
-	// markRefresh is how often an unchanged high-water mark is saved again to keep it from expiring.
-	markRefresh = 24 * time.Hour
-)
+// markRefresh is how often an unchanged high-water mark or memory is saved again to keep it from expiring.
+const markRefresh = 24 * time.Hour
 
 // storedMark tracks the persisted copy of the cluster's revision high-water mark. The exporter
 // often restarts together with etcd, and without this copy it could not detect that the cluster was
 // restored in the meantime.
 type storedMark struct {
-	firstLoad     sync.Once
-	firstLoadDone <-chan struct{} // closed when the first load attempt finishes or times out
 	// loaded is true once the stored high-water mark has been read. Nothing is saved until then, to
 	// avoid overwriting it.
 	loaded atomic.Bool
@@ -40,27 +28,6 @@ type storedMark struct {
 	mu      sync.Mutex // guards the fields below
 	saved   cluster.RevisionMark
 	savedAt time.Time
-}
-
-// awaitMark starts loading the stored memory and the revision high-water mark, and waits briefly, so that the first
-// round can use them. The load runs in the background, because a read from a hung disk ignores its deadline.
-func (m *monitor) awaitMark(ctx context.Context) {
-	m.mark.firstLoad.Do(func() {
-		attempt, cancel := context.WithTimeout(m.baseCtx, markLoadTimeout)
-		m.mark.firstLoadDone = attempt.Done()
-		m.refs.Go(func() {
-			defer cancel()
-			m.loadMemory(attempt)
-			m.loadMark(attempt)
-		})
-	})
-	if m.mark.loaded.Load() {
-		return
-	}
-
-	ctx, cancel := withTimeFraction(ctx, 2)
-	defer cancel()
-	background.Await(ctx, m.mark.firstLoadDone)
 }
 
 // loadMark loads the stored revision high-water mark, if there is one. It returns false if the
@@ -87,20 +54,6 @@ func (m *monitor) loadMark(ctx context.Context) bool {
 	}
 	m.mark.loaded.Store(true)
 	return true
-}
-
-// retryLoadMark retries loading the revision high-water mark if the first attempt failed. It then
-// queries the cluster to compare the current revision with the mark.
-func (m *monitor) retryLoadMark(ctx context.Context) {
-	m.awaitMark(ctx)
-	for wait := markRetry; !m.mark.loaded.Load(); wait = min(2*wait, archiveRetry) {
-		if !background.Sleep(ctx, wait) {
-			return
-		}
-		if m.loadMark(ctx) {
-			m.observeNow(ctx)
-		}
-	}
 }
 
 // inherit copies the memory, the revision high-water mark and the lease count from the old monitor, which may be nil.

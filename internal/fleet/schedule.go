@@ -75,8 +75,7 @@ func (m *monitor) run(ctx context.Context, sched Schedule) {
 
 	background.Repeat(ctx, &wg, firstConnectionCheck(m.startOffset), func() time.Duration { return m.observer.CheckNewConnections(ctx) })
 
-	wg.Go(func() { m.retryLoadMark(ctx) })
-	wg.Go(func() { m.retryRecall(ctx) })
+	wg.Go(func() { m.retryLoadStored(ctx) })
 	wg.Go(func() { m.loadHistory(ctx, sched.MetricsInterval) })
 	if sched.HashInterval > 0 {
 		background.Repeat(ctx, &wg, sched.HashInterval, func() time.Duration { return m.checkHashes(ctx, sched.HashInterval) })

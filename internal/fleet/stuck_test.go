@@ -97,7 +97,7 @@ func TestHungHistoryStoreDoesNotBlockRounds(t *testing.T) {
 				t.Error(view.Health.Summary())
 			}
 		}
-		if took := time.Since(began); took >= 2*markLoadTimeout {
+		if took := time.Since(began); took >= 2*maxLoadWait {
 			t.Errorf("five scrapes took %v", took)
 		}
 	})

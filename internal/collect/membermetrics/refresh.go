@@ -20,8 +20,10 @@ type Want struct {
 	Priority Priority
 	// SkipSilentBefore leaves out the targets that have answered no request since before this time.
 	SkipSilentBefore time.Time
-	// Awaited has the members to wait for; nil for all. The others are read in the background.
-	Awaited []cluster.ID
+	// Awaited has the members to wait for; nil for all. The others are read in the background, unless
+	// OnlyAwaited is set.
+	Awaited     []cluster.ID
+	OnlyAwaited bool
 }
 
 // Refresh reads the metrics that are wanted, and waits for them. The requests are cancelled with ctx.
@@ -37,7 +39,7 @@ func (r *Reader) Refresh(ctx context.Context, w Want) {
 		case w.Awaited == nil, slices.Contains(w.Awaited, s.member()):
 			awaited.Add(1)
 			r.ask(ctx, s, w, awaited.Done)
-		default:
+		case !w.OnlyAwaited:
 			r.ask(ctx, s, w, func() {})
 		}
 	}

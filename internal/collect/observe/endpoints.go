@@ -79,8 +79,7 @@ func (o *Observer) SetEndpoints(urls []string) error {
 		return errors.Join(errs...)
 	}
 
-	o.secure.Store(!slices.ContainsFunc(urls, func(u string) bool { return !etcd.Secure(u) }))
-	o.allowLoopback.Store(slices.ContainsFunc(urls, etcd.Loopback))
+	o.allowAddressesLike(urls)
 
 	// All-new endpoints may lead to another cluster, beside which the old members would look like a split brain.
 	keepsAnEndpoint := len(added) < len(urls)
@@ -94,6 +93,12 @@ func (o *Observer) SetEndpoints(urls []string) error {
 	}
 	o.endpoints = next
 	return nil
+}
+
+// allowAddressesLike decides from the given URLs whether advertised ones may be without TLS, or on this host.
+func (o *Observer) allowAddressesLike(urls []string) {
+	o.secure.Store(!slices.ContainsFunc(urls, func(u string) bool { return !etcd.Secure(u) }))
+	o.allowLoopback.Store(slices.ContainsFunc(urls, etcd.Loopback))
 }
 
 // retire takes an endpoint out of service. The connection is closed once no running round is using

@@ -7,6 +7,7 @@ package observe
 // then passes through the same checks as any other, so it leads no credentials anywhere that a list could not.
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -22,13 +23,17 @@ type recollection struct {
 	list    []cluster.ListedMember // nil once a member with a quorum has returned a list
 	// addresses has those at which the member has not identified itself to this process.
 	addresses map[memberURL]addressState
+	// isProvisional is true until the cluster has responded at a configured endpoint. Until then, only memory says
+	// that it is the one to monitor.
+	isProvisional bool
 }
 
 type addressState int
 
 const (
-	expected addressState = iota + 1 // a failure here counts against the member
-	lost                             // the memory has proved wrong, so only a member list can lead here again
+	notRecalled addressState = iota
+	expected                 // a failure here counts against the member
+	lost                     // the memory has proved wrong, so only a member list can lead here again
 )
 
 func (r *recollection) expects(key memberURL) bool { return r.addresses[key] == expected }
@@ -43,7 +48,7 @@ func (r *recollection) memberAt(url string) cluster.Identity {
 	return cluster.Identity{}
 }
 
-// membersToAsk returns the remembered list, with only those client URLs at which the members have responded.
+// membersToAsk returns the remembered list for discovery, with the client URLs at which the members have responded.
 // It returns nothing if main, the cluster that responds at the configured endpoints, is another one.
 func (r *recollection) membersToAsk(main cluster.ID) []cluster.ListedMember {
 	if main != 0 && main != r.cluster {
@@ -62,40 +67,49 @@ func (r *recollection) membersToAsk(main cluster.ID) []cluster.ListedMember {
 	})
 }
 
-// isRefutedBy reports whether another cluster has responded at a configured endpoint. Once the remembered cluster
-// has confirmed its quorum to this process, that is a split brain instead.
+// isRefutedBy reports whether another cluster than the provisional one has responded at a configured endpoint.
 func (r *recollection) isRefutedBy(a cluster.Answer) bool {
 	id := a.Identity().Cluster
-	return r.list != nil && a.Configured && id != 0 && id != r.cluster
+	return r.isProvisional && a.Configured && id != 0 && id != r.cluster
 }
 
+func (r *recollection) isFromCluster(a cluster.Answer) bool { return a.Identity().Cluster == r.cluster }
+
 // isFromStranger reports whether somebody else has responded at a remembered address that is not configured.
-// A server that rejects us, or that we do not trust, does not say who it is. It counts as a stranger only as long
-// as memory is the reason to ask it, because otherwise the user must learn of that failure.
-func (r *recollection) isFromStranger(a cluster.Answer) bool {
+//
+// A server that rejects us, or that we do not trust, does not say who it is. It is a stranger only if a member
+// accepts us in the same round, because our own credentials may be at fault. And once a member list leads there, the
+// user must learn of the failure.
+func (r *recollection) isFromStranger(a cluster.Answer, memberAcceptsUs bool) bool {
 	state := r.addresses[memberURL{a.Wanted, a.Endpoint}]
 	id, failure := a.Identity(), a.StatusFailure
 	switch {
-	case state == 0:
+	case state == notRecalled:
 		return false
 	case id.Member != 0:
 		return id.Cluster != r.cluster
 	case failure == nil:
 		return false
+	case failure.Reason == cluster.ReasonWrongMember:
+		return true
 	}
 
 	rejectsLogin := failure.Reason == cluster.ReasonAuth && failure.Login == 0
 	isNotTrusted := failure.Reason.TLS() && failure.Reason != cluster.ReasonTLSExpired
-	return failure.Reason == cluster.ReasonWrongMember || (state == expected && (rejectsLogin || isNotTrusted))
+	return state == expected && memberAcceptsUs && (rejectsLogin || isNotTrusted)
 }
 
 // applyTo adds what is remembered to an observation, and removes the answers to which memory has wrongly led.
 func (r *recollection) applyTo(obs cluster.Observation) cluster.Observation {
+	if r.cluster == 0 {
+		return obs
+	}
+
 	if slices.ContainsFunc(obs.Answers, r.isRefutedBy) {
 		obs.Answers = slices.DeleteFunc(obs.Answers, func(a cluster.Answer) bool {
-			id := a.Identity().Cluster
-			isSilentAndRemembered := id == 0 && r.expects(memberURL{a.Wanted, a.Endpoint})
-			return !a.Configured && (id == r.cluster || isSilentAndRemembered)
+			isSilentAndRemembered := a.Identity().Cluster == 0 && r.expects(memberURL{a.Wanted, a.Endpoint})
+			belongsToIt := cmp.Or(a.Identity().Cluster, a.Last.Cluster) == r.cluster
+			return !a.Configured && (belongsToIt || isSilentAndRemembered)
 		})
 		return obs
 	}
@@ -103,7 +117,8 @@ func (r *recollection) applyTo(obs cluster.Observation) cluster.Observation {
 	if obs.Remembered == nil {
 		obs.Remembered = r.list
 	}
-	obs.Answers = slices.DeleteFunc(obs.Answers, r.isFromStranger)
+	memberAcceptsUs := slices.ContainsFunc(obs.Answers, r.isFromCluster)
+	obs.Answers = slices.DeleteFunc(obs.Answers, func(a cluster.Answer) bool { return r.isFromStranger(a, memberAcceptsUs) })
 	for i := range obs.Answers {
 		a := &obs.Answers[i]
 		if isUnidentified := a.Last.Member == 0 && a.Identity().Member == 0 && !a.Balanced; isUnidentified {
@@ -121,13 +136,15 @@ func (o *Observer) Recall(m cluster.Memory) {
 		return
 	}
 
-	o.recalled = recollection{cluster: m.Cluster, list: m.List(), addresses: map[memberURL]addressState{}}
+	o.recalled = recollection{cluster: m.Cluster, list: m.List(), addresses: map[memberURL]addressState{}, isProvisional: true}
 	o.peers, o.peersCluster = o.recalled.list, m.Cluster
 
+	var urls []string
 	usesServiceDiscovery := len(o.opts.Cluster.Endpoints) == 0
 	for _, member := range m.Members {
 		for _, u := range slices.Concat(member.Configured, member.Advertised) {
 			o.recalled.addresses[memberURL{member.ID, u}] = expected
+			urls = append(urls, u)
 		}
 		if !usesServiceDiscovery {
 			continue
@@ -135,6 +152,12 @@ func (o *Observer) Recall(m cluster.Memory) {
 		for _, u := range member.Configured { // It may list only the members that are running; see dropped.go.
 			o.lastAddresses[memberURL{member.ID, u}] = &lastAddress{cluster: m.Cluster, clientURLs: member.ClientURLs, configuredAt: time.Now()}
 		}
+	}
+
+	// While service discovery returns nothing, the addresses that it has led to say what may be dialled.
+	if len(o.endpoints) == 0 {
+		o.allowAddressesLike(urls)
+		o.secure.Store(o.secure.Load() || o.opts.Cluster.TLS.Enabled)
 	}
 }
 
@@ -151,8 +174,15 @@ func (o *Observer) dropMemory() {
 		o.stopAsking(key)
 		delete(o.lastAddresses, key)
 	}
-	if o.recalled.list != nil && o.peersCluster == o.recalled.cluster {
-		o.peers, o.peersCluster = nil, 0
+	if o.recalled.isProvisional {
+		for _, e := range slices.Clone(o.endpoints) {
+			if e.Advertised && e.destination().Member.Cluster == o.recalled.cluster {
+				o.stopAsking(memberURL{e.expectedMember, e.URL})
+			}
+		}
+		if o.peersCluster == o.recalled.cluster {
+			o.list, o.peers, o.peersCluster = nil, nil, 0
+		}
 	}
 	o.recalled = recollection{}
 }
@@ -176,24 +206,21 @@ func (o *Observer) updateRecollection(r *round, m cluster.Membership) {
 		return
 	}
 
-	isRefuted := slices.ContainsFunc(r.queries, func(q *query) bool { return o.recalled.isRefutedBy(q.answer) })
-	if isRefuted {
-		for _, e := range slices.Clone(o.endpoints) {
-			if e.Advertised && e.destination().Member.Cluster == o.recalled.cluster {
-				o.stopAsking(memberURL{e.expectedMember, e.URL})
-			}
-		}
-	}
-	if isRefuted || (m.Confirmed && m.Main != o.recalled.cluster) {
+	answers := lists.Map(r.queries, func(q *query) cluster.Answer { return q.answer })
+	wasReplaced := m.Confirmed && m.Main != o.recalled.cluster
+	if wasReplaced || slices.ContainsFunc(answers, o.recalled.isRefutedBy) {
 		o.dropMemory()
 		return
 	}
 
-	next := o.recalled
+	next, memberAcceptsUs := o.recalled, slices.ContainsFunc(answers, o.recalled.isFromCluster)
 	next.addresses = maps.Clone(next.addresses)
-	for _, q := range r.queries {
-		a := q.answer
-		key, isStranger := memberURL{a.Wanted, a.Endpoint}, o.recalled.isFromStranger(a)
+	for _, a := range answers {
+		if a.Configured && o.recalled.isFromCluster(a) {
+			next.isProvisional = false
+		}
+
+		key, isStranger := memberURL{a.Wanted, a.Endpoint}, o.recalled.isFromStranger(a, memberAcceptsUs)
 		switch {
 		case o.recalled.expects(key) && (isStranger || o.isOnlyOutOfReach(a)):
 			next.addresses[key] = lost

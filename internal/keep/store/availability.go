@@ -114,20 +114,22 @@ func mayHideOutage(before, after *cluster.Period) bool {
 	}
 
 	bothAvailable := before.Status == cluster.Available && after.Status == cluster.Available
-	noElection := before.Last.Term > 0 && before.Last == after.First
+	last, first := before.Last, after.First
+	hasOnlyTerm := last.Cluster == 0 || first.Cluster == 0 // That is all that Prometheus has.
+	noElection := last.Term > 0 && last.Term == first.Term && (hasOnlyTerm || last == first)
 	return !bothAvailable || !noElection
 }
 
 // Ratio returns the available share of the time, if the cluster was down in all gaps that may hide an outage. Other
-// unobserved time is left out. The share is unknown if nothing was observed.
+// unobserved time is left out. The share is unknown if no time remains.
 func (a *Availability) Ratio() cluster.Opt[float64] { return a.shareOf(a.Available) }
 
 // BestRatio is like Ratio, but assumes that the cluster was available in those gaps.
 func (a *Availability) BestRatio() cluster.Opt[float64] { return a.shareOf(a.Available + a.Gaps) }
 
 func (a *Availability) shareOf(part time.Duration) cluster.Opt[float64] {
-	if observed := a.Available + a.Unavailable; observed > 0 {
-		return cluster.Known(float64(part) / float64(observed+a.Gaps))
+	if counted := a.Available + a.Unavailable + a.Gaps; counted > 0 {
+		return cluster.Known(float64(part) / float64(counted))
 	}
 	return cluster.Opt[float64]{}
 }

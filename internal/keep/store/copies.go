@@ -5,12 +5,37 @@ import (
 	"cmp"
 	"encoding/json"
 	"slices"
+	"strings"
 	"time"
 )
 
 // CopyWindow is the time within which matching events from two processes count as copies of one event. Their
 // timestamps differ because the processes poll the cluster at different times.
 const CopyWindow = 45 * time.Second
+
+// faultEnds maps each event that begins a fault to the one that ends it.
+var faultEnds = map[EventType]EventType{
+	MemberDown: MemberUp, PartitionDetected: PartitionHealed, MemberDefragmenting: MemberDefragmented, EndpointFailed: EndpointAnswers,
+	QuorumLost: QuorumRestored, ClusterUnreachable: ClusterReachable, SplitBrainDetected: SplitBrainCleared, AlarmRaised: AlarmCleared,
+}
+
+// Ends reports whether an event of this type ends the fault that one of the other type begins.
+func (t EventType) Ends(other EventType) bool { return faultEnds[other] == t }
+
+// OppositeSubject returns the subject of the event that undoes one with the given subject, or "" if there is none.
+func OppositeSubject(subject string) string {
+	kind, rest, _ := strings.Cut(subject, " ")
+	for begin, end := range faultEnds {
+		switch EventType(kind) {
+		case begin:
+			return string(end) + " " + rest
+		case end:
+			return string(begin) + " " + rest
+		default:
+		}
+	}
+	return ""
+}
 
 // CompareEvents orders events by their IDs, which is the order in which they were recorded.
 func CompareEvents(a, b Event) int { return cmp.Compare(a.ID, b.ID) }

@@ -60,7 +60,7 @@ func periodsOf(t *testing.T, begin time.Time, text string) (periods []cluster.Pe
 
 // troubledHours returns three hours with two exporters, and the last hour, which is in memory. The first exporter
 // restarts during an outage. The second is cut off. From 7200 to 9000, none runs, and there is an election. The third,
-// which is alone, restarts just after an outage, without an election.
+// which is alone, restarts just after an outage, and is later replaced, both without an election.
 func troubledHours(t *testing.T, begin time.Time) (past []pastExporter, recent []cluster.Period) {
 	t.Helper()
 	recent = periodsOf(t, begin, "10800 term:3 available:12000 corrupt:12090 available:14400")
@@ -70,7 +70,7 @@ func troubledHours(t *testing.T, begin time.Time) (past []pastExporter, recent [
 		{instance: "b", periods: periodsOf(t, begin, "0 available:1003 no_quorum:1009.5 available:1800 unreachable:2400 available:3000 "+
 			"unreachable:3300 no_quorum:3302 term:2 available:5400 nospace:6000 unobserved:6300 available:7200")},
 		{instance: "c", periods: periodsOf(t, begin, "9000 term:3 available:9600 unobserved:9900 available:10010 nospace:10030 available:10050")},
-		{instance: "c", periods: periodsOf(t, begin, "10060 term:3 available:10800")},
+		{instance: "c", periods: periodsOf(t, begin, "10060 term:3 available:10770")},
 		{instance: "d", periods: recent},
 	}, recent
 }
@@ -141,9 +141,9 @@ func TestEveryHistoryStoreGivesSameOutages(t *testing.T) {
 				from, to time.Duration
 				want     string
 			}{
-				{from: 0, to: 4 * time.Hour, want: "11871.5 up, 418.5 down, 1800 in doubt, " + outages},
-				{from: -24 * time.Hour, to: 9 * time.Hour, want: "11871.5 up, 418.5 down, 1800 in doubt, " + outages},
-				{from: -7 * 24 * time.Hour, to: 4 * time.Hour, want: "11871.5 up, 418.5 down, 1800 in doubt, " + outages},
+				{from: 0, to: 4 * time.Hour, want: "11841.5 up, 418.5 down, 1800 in doubt, " + outages},
+				{from: -24 * time.Hour, to: 9 * time.Hour, want: "11841.5 up, 418.5 down, 1800 in doubt, " + outages},
+				{from: -7 * 24 * time.Hour, to: 4 * time.Hour, want: "11841.5 up, 418.5 down, 1800 in doubt, " + outages},
 				{from: 16 * time.Minute, to: 18 * time.Minute, want: "113.5 up, 6.5 down, 1003.0+6.5 [no_quorum]"},
 				{from: 121 * time.Minute, to: 149 * time.Minute, want: "0 up, 0 down, 1680 in doubt"},
 				{from: 140 * time.Minute, to: 160 * time.Minute, want: "600 up, 0 down, 600 in doubt"},

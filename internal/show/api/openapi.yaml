@@ -2046,7 +2046,7 @@ components:
         cluster: {type: string}
         from: {type: string, format: date-time}
         to: {type: string, format: date-time, description: No later than the last check of the cluster.}
-        availability: {type: number, nullable: true, description: 'The available share of the observed time and of gap_seconds, from 0 to 1; null if nothing was observed.'}
+        availability: {type: number, nullable: true, description: 'The available share of the observed time and of gap_seconds, from 0 to 1; null if both are 0.'}
         availability_at_most: {type: number, nullable: true, description: 'The same, if the cluster was available during gap_seconds.'}
         available_seconds: {type: number}
         unavailable_seconds: {type: number}

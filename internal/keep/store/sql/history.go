@@ -57,10 +57,9 @@ type History struct {
 	queueShrank   chan struct{} // closed and replaced when the queue gets shorter
 
 	// Only the writer uses the fields below.
-	seriesIDs     map[seriesKey]int64       // cache of series IDs
-	failingSince  map[pendingStep]time.Time // when the rollup of a step first failed
-	processStarts map[string]int64          // when this process and those in an import started, in milliseconds
-	gapsMarked    bool                      // markGaps has succeeded
+	seriesIDs    map[seriesKey]int64       // cache of series IDs
+	failingSince map[pendingStep]time.Time // when the rollup of a step first failed
+	gapsMarked   bool                      // markGaps has succeeded
 }
 
 // pointRow is a row of etcd_points: the values of a cluster or a member at one time.
@@ -86,7 +85,6 @@ func New(c config.Storage, log *slog.Logger) (*History, error) {
 		lastSlots: map[string]int64{}, queueShrank: make(chan struct{}), seriesIDs: map[seriesKey]int64{}, failingSince: map[pendingStep]time.Time{},
 		stats: store.Stats{Written: map[string]uint64{}, Dropped: map[string]uint64{}, Free: -1},
 	}
-	h.processStarts = map[string]int64{h.processID: time.Now().UnixMilli()}
 	h.points = queue[pointRow]{capacity: maxQueuedPoints, size: func(*pointRow) int { return 1 }, drop: func(*pointRow) { h.countDropped(store.PointKind) }}
 	h.records = queue[record]{
 		capacity: maxQueuedRecordBytes, size: func(r *record) int { return len(r.Body) + 256 }, drop: func(r *record) { h.countDropped(r.Kind) },

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -214,16 +213,18 @@ func TestTwoProcessesStoreEachRowOnce(t *testing.T) {
 }
 
 func TestEventThatRecursAfterARestartIsNoCopy(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := settings(filepath.Join(t.TempDir(), "history.db"), nil)
+	onEachDatabase(t, func(t *testing.T, c config.Storage) {
+		at := time.Now()
 		var h *History
-		for id := range 2 {
+		for _, subjects := range [][]string{{"member_down one", "member_up one"}, {"member_down one"}, {"member_down one"}} {
 			h = open(t, c)
-			event, err := store.NewRecord(store.EventKind, fmt.Sprint(id), time.Now(), "east", "member_down one", store.Event{Type: store.MemberDown})
-			ok(t, err)
-			h.Keep(event)
+			for _, subject := range subjects {
+				at = at.Add(5 * time.Second)
+				event, err := store.NewRecord(store.EventKind, at.String(), at, "east", subject, store.Event{})
+				ok(t, err)
+				h.Keep(event)
+			}
 			ok(t, h.write(t.Context()))
-			time.Sleep(10 * time.Second)
 		}
 
 		var export bytes.Buffer
@@ -231,8 +232,8 @@ func TestEventThatRecursAfterARestartIsNoCopy(t *testing.T) {
 		imported := open(t, settings(filepath.Join(t.TempDir(), "imported.db"), nil))
 		_, err := imported.Import(t.Context(), &export)
 		ok(t, err)
-		if n := number(t, imported.db, `SELECT count(*) FROM etcd_records`); n != 2 {
-			t.Errorf("%d of two events are left", n)
+		if n := number(t, imported.db, `SELECT count(*) FROM etcd_records`); n != 3 {
+			t.Errorf("%d events are left, want all but the last", n)
 		}
 	})
 }

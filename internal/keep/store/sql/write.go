@@ -246,7 +246,8 @@ type record struct {
 }
 
 // writeRecords writes records, skipping duplicates. Every process that monitors a cluster creates its own
-// copy of each event, and only the first copy is stored.
+// copy of each event, and only the first copy is stored. An event is no copy if its opposite lies between the two,
+// as when a member goes down again just after a restart of the exporter.
 func (h *History) writeRecords(ctx context.Context, records []record) error {
 	return inTx(ctx, h.db, func(tx *sql.Tx) error {
 		if err := h.engine.lock(ctx, tx, lockRecords); err != nil {
@@ -254,7 +255,10 @@ func (h *History) writeRecords(ctx context.Context, records []record) error {
 		}
 
 		for _, r := range records {
-			copies := h.copyWindow(&r)
+			at, near := r.Time.UnixMilli(), int64(0)
+			if r.Kind == store.EventKind && r.Cluster != "" {
+				near = store.CopyWindow.Milliseconds()
+			}
 			onConflict := "DO NOTHING"
 			switch {
 			case !r.imported && r.Kind == store.BackupKind:
@@ -265,32 +269,18 @@ func (h *History) writeRecords(ctx context.Context, records []record) error {
 
 			_, err := tx.ExecContext(ctx, `INSERT INTO etcd_records (kind, id, at, cluster, subject, source, body)
 				SELECT $1, $2, CAST($3 AS bigint), $4, $5, $6, $7 WHERE NOT EXISTS (
-					SELECT 1 FROM etcd_records WHERE kind = $1 AND at >= $8 AND at < $9 AND cluster = $4 AND subject = $5 AND source <> $6
+					SELECT 1 FROM etcd_records AS same WHERE kind = $1 AND at > $8 AND at < $9 AND cluster = $4 AND subject = $5 AND source <> $6
+					AND NOT EXISTS (
+						SELECT 1 FROM etcd_records WHERE kind = $1 AND at > $8 AND at < $9 AND cluster = $4 AND subject = $10
+						AND (at BETWEEN same.at AND $3 OR at BETWEEN $3 AND same.at)
+					)
 				) ON CONFLICT (kind, id) `+onConflict,
-				string(r.Kind), sanitize(r.ID), r.Time.UnixMilli(), sanitize(r.Cluster), sanitize(r.Subject), sanitize(r.source), sanitize(string(r.Body)), copies.from, copies.to)
+				string(r.Kind), sanitize(r.ID), at, sanitize(r.Cluster), sanitize(r.Subject), sanitize(r.source), sanitize(string(r.Body)),
+				at-near, at+near, sanitize(store.OppositeSubject(r.Subject)))
 			if err != nil {
 				return err
 			}
 		}
 		return nil
 	})
-}
-
-// copyWindow returns the times, in milliseconds, at which another process may have stored the same event. What was
-// stored before this record's process started is no copy, because after a restart the same thing may happen again.
-func (h *History) copyWindow(r *record) period {
-	if r.Kind != store.EventKind || r.Cluster == "" {
-		return period{}
-	}
-
-	at, near := r.Time.UnixMilli(), store.CopyWindow.Milliseconds()
-	if _, known := h.processStarts[r.source]; !known { // An import has the oldest events first.
-		h.processStarts[r.source] = at
-	}
-
-	window := period{from: at - near, to: at + near}
-	if start := h.processStarts[r.source]; start <= at {
-		window.from = max(window.from, start)
-	}
-	return window
 }
