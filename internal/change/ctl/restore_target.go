@@ -40,6 +40,8 @@ type seenCluster struct {
 	// foreign is the evidence that the backup is of another cluster, or "".
 	foreign string
 	keys    cluster.Opt[int64]
+	// keysNotCompared is why only the IDs could be compared, or nil.
+	keysNotCompared error
 }
 
 // findTarget returns the cluster that the plan replaces, or else the one that it leaves alone. If there is neither, the
@@ -127,15 +129,15 @@ func (s *snapshotRestore) runningCluster(
 		foreign: recovery.ClusterMismatch(s.record.ClusterID, r.Listed, v.MainCluster, v.List),
 	}
 	if cluster.IsTrue(v.HasQuorum) { // A member without a quorum may be behind its own cluster's backup.
-		s.compareKeys(ctx, c, &v, seen)
+		seen.keysNotCompared = s.compareKeys(ctx, c, &v, seen)
 	}
 	return seen, nil
 }
 
 // compareKeys counts the cluster's keys, and tells it from a cluster with the same IDs. etcd derives those from the peer
-// URLs and the token, so every cluster that is built from the same settings has them. A user who may not read the keys
-// gets the comparison of the IDs alone.
-func (s *snapshotRestore) compareKeys(ctx context.Context, c *ops.Cluster, v *cluster.Verdict, seen *seenCluster) {
+// URLs and the token, so every cluster that is built from the same settings has them. It fails for a user who may not read
+// the keys.
+func (s *snapshotRestore) compareKeys(ctx context.Context, c *ops.Cluster, v *cluster.Verdict, seen *seenCluster) error {
 	var puts []datadir.Put
 	if seen.foreign == "" {
 		puts, _ = s.contents.LastPuts(s.file, os.TempDir(), recovery.PutSampleSize) // The plan has warned if it cannot read keys.
@@ -145,17 +147,19 @@ func (s *snapshotRestore) compareKeys(ctx context.Context, c *ops.Cluster, v *cl
 	defer cancel()
 	keys, revision, err := c.CountKeys(ctx, 0)
 	if seen.keys = keys; err != nil || len(puts) == 0 {
-		return
+		return err
 	}
 
 	if puts[0].Revision > revision {
 		seen.foreign = fmt.Sprintf("it has revision %d, but the cluster is only at %d", puts[0].Revision, revision)
-		return
+		return nil
 	}
 	witness := lists.First(v.Members, func(m cluster.Member) bool { return cluster.IsTrue(m.Confirmed) })
-	if differs, _ := recovery.FirstMissingPut(ctx, c, witness.ID, puts); differs != 0 {
+	differs, err := recovery.FirstMissingPut(ctx, c, witness.ID, puts)
+	if differs != 0 {
 		seen.foreign = fmt.Sprintf("its revision %d differs from that of the cluster", differs)
 	}
+	return err
 }
 
 // compareWithTarget adapts the plan to its target. It returns what is lost, and lines for the outline.
@@ -194,6 +198,8 @@ func (s *snapshotRestore) compareWithTarget(ctx context.Context, r *snapshot.Res
 	if seen.foreign != "" {
 		notes = append(notes, s.target.planWarning("the backup is of another cluster than "+seen.title+": "+seen.foreign+
 			". That is expected only if the cluster was rebuilt or restored since, or if the data is to move."))
+	} else if err := seen.keysNotCompared; err != nil {
+		notes = append(notes, s.target.planNote("Only the IDs were compared with "+seen.title+", not the keys: "+strings.ReplaceAll(err.Error(), "\n", "; ")+"."))
 	}
 	return lost, notes
 }

@@ -3,6 +3,7 @@ package runner
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
 	"strings"
 
@@ -23,6 +24,9 @@ import (
 func (r *run) compareWithOldData() {
 	stored, err := datadir.Inspect(r.ctx, r.dir, r.dir+"/member/wal", datadir.Identity)
 	if err != nil || len(stored.Members) == 0 { // A restore is often needed because the data is missing or damaged.
+		if stored.DatabaseDamage != "" || (err != nil && !errors.Is(err, fs.ErrNotExist)) {
+			r.say("The data here cannot be read, so it was not compared with the backup, and may list members that this plan does not restore.")
+		}
 		return
 	}
 

@@ -56,6 +56,22 @@ var targetDrills = []Drill{{
 		s.RequireOutput(m1.Run(restore+"own.db"), "ALL KEYS", "differs from that of the cluster")
 	},
 }, {
+	Name:    "a restore says what it could not compare",
+	Options: etcdtest.Options{Members: 1},
+	Quick:   true,
+	Run: func(s *Site) {
+		const restore = "etcd-monitor ctl snapshot restore b.db"
+		m1 := s.Machine(1)
+		m1.Run("etcdctl snapshot save b.db", "etcdctl user add root:secret", "etcdctl user add guest:secret", "etcdctl auth enable")
+		s.RequireOutput(m1.Run("ETCDCTL_USER=guest:secret "+restore), "Only the IDs were compared")
+
+		plan := m1.Run("ETCDCTL_USER=root:secret " + restore + " --initial-cluster=m1=" + m1.PeerURL())
+		lacks(s, plan, "Only the IDs")
+
+		m1.Run("systemctl stop etcd", "head -c 65536 /dev/zero > "+m1.DataDir()+"/member/snap/db")
+		s.RequireOutput(m1.Run(stepWith(s, plan, "machine of m1")), "The data here cannot be read")
+	},
+}, {
 	Name:    "a restore is rehearsed beside the running cluster",
 	Options: etcdtest.Options{Members: 1},
 	Quick:   true,

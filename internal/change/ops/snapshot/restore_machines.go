@@ -76,7 +76,7 @@ func (r Restore) isPlanned(old cluster.ListedMember) bool {
 
 func (r Restore) isInTarget(old cluster.ListedMember) bool {
 	return r.Target != nil && slices.ContainsFunc(r.Target.Members, func(m cluster.ListedMember) bool {
-		return m.ID == old.ID || sharesURL(m.PeerURLs, old.PeerURLs)
+		return m.ID == old.ID || overlap(m.PeerURLs, old.PeerURLs)
 	})
 }
 
@@ -96,5 +96,5 @@ func (r Restore) moves(m backup.Member) bool {
 }
 
 func sharesPeerURL(m backup.Member, old cluster.ListedMember) bool {
-	return sharesURL(m.PeerURLs, old.PeerURLs)
+	return overlap(m.PeerURLs, old.PeerURLs)
 }

@@ -35,11 +35,11 @@ func CompareMembers(listed []cluster.ListedMember, planned []step.Member, lookUp
 	// A plan may change the scheme, or give a name for an address, and still mean the same member.
 	isPlannedListener := func(old host.URL) bool {
 		return slices.ContainsFunc(listeners, func(u host.URL) bool {
-			return u.Port == old.Port && (u.Host == old.Host || shareAddress(lookUp(u.Host), lookUp(old.Host)))
+			return u.Port == old.Port && (u.Host == old.Host || overlap(lookUp(u.Host), lookUp(old.Host)))
 		})
 	}
 	isRestored := func(old cluster.ListedMember) bool {
-		hasSameURL := slices.ContainsFunc(planned, func(m step.Member) bool { return sharesURL(m.PeerURLs, old.PeerURLs) })
+		hasSameURL := slices.ContainsFunc(planned, func(m step.Member) bool { return overlap(m.PeerURLs, old.PeerURLs) })
 		return hasSameURL || slices.ContainsFunc(networkURLs(old.PeerURLs), isPlannedListener)
 	}
 
@@ -51,12 +51,8 @@ func CompareMembers(listed []cluster.ListedMember, planned []step.Member, lookUp
 	return &Target{Members: listed, IsReplaced: true, Former: former}
 }
 
-func shareAddress(these, those []netip.Addr) bool {
-	return slices.ContainsFunc(these, func(address netip.Addr) bool { return slices.Contains(those, address) })
-}
-
-func sharesURL(these, those []string) bool {
-	return slices.ContainsFunc(these, func(url string) bool { return slices.Contains(those, url) })
+func overlap[T comparable](these, those []T) bool {
+	return slices.ContainsFunc(these, func(element T) bool { return slices.Contains(those, element) })
 }
 
 // IsBystander reports whether there is a target, and the plan must leave it alone.
