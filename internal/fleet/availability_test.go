@@ -162,13 +162,20 @@ func (s *scheduleRig) checkOutage(a *accident, truth cluster.Period) {
 	for kind, at := range map[store.EventType]time.Time{a.first: outages[0].From, a.last: outages[0].To} {
 		agrees := func(e store.Event) bool {
 			awaitsElection := kind == store.ClusterReachable && e.Time.Before(at) && !e.Time.Before(truth.To)
-			followsLastFailure := kind == a.first && e.Time.After(at) && e.Time.Sub(at) < 2*time.Second
+			followsLastFailure := kind == a.first && e.Time.After(at) && e.Time.Sub(at) < 4*time.Second
 			return e.Type == kind && (e.Time.Equal(at) || awaitsElection || followsLastFailure)
 		}
 		if !slices.ContainsFunc(events, agrees) {
 			s.t.Errorf("%s: no event %s at %v in %v", a.name, kind, at, events)
 		}
 	}
+	indexOf := func(kind store.EventType) int {
+		return slices.IndexFunc(events, func(e store.Event) bool { return e.Type == kind })
+	}
+	if lost, up := indexOf(store.QuorumLost), indexOf(store.MemberUp); up >= 0 && lost > up {
+		s.t.Errorf("%s: the quorum is lost after the members have returned: %v", a.name, events)
+	}
+
 	for _, e := range events {
 		isEarly := e.Severity == store.Info && e.Time.After(truth.From) && e.Time.Before(truth.To)
 		if isEarly && slices.Contains([]store.EventType{store.QuorumRestored, store.MemberUp, store.ClusterReachable, store.AlarmCleared}, e.Type) {

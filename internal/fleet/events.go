@@ -129,6 +129,9 @@ func (t transition) events() []event {
 
 	returned, vanished := t.reachabilityEvents()
 	events := slices.Concat(returned, t.changeEvents(), t.stateEvents(), t.quorumEvents(), vanished)
+	if t.lossPrecedesReturn() {
+		events = slices.Concat(t.quorumEvents(), returned, t.changeEvents(), t.stateEvents())
+	}
 	events = t.dated(capEvents(slices.Concat(events, t.endpointEvents())))
 
 	// What has changed in our absence is listed before the state that we found.
@@ -143,6 +146,13 @@ func (t transition) events() []event {
 		connected[i].Time = t.after.Start.Add(t.after.Took).UTC()
 	}
 	return slices.Concat(withEndpointsAsDetails(events), connected)
+}
+
+// lossPrecedesReturn reports whether enough voters have returned while the round was waiting for a quorum in vain.
+// The quorum was then lost when nothing responded, although only their response could show that.
+func (t transition) lossPrecedesReturn() bool {
+	v := &t.after
+	return cluster.IsFalse(t.lastState.up) && cluster.IsFalse(v.HasQuorum) && v.VotersUp.Or(0) >= v.QuorumSize.Or(1)
 }
 
 // withEndpointsAsDetails attaches an endpoint's event to the one that says the same of its member.
@@ -334,7 +344,7 @@ func (t transition) quorumEvents() []event {
 		countedBeforeReturn := turn.HasQuorum && (!cluster.IsTrue(v.HasQuorum) || up < cluster.QuorumSize(voters))
 		mayMissAFailure := !turn.HasQuorum && t.unfinished && up >= cluster.QuorumSize(voters)
 		switch {
-		case countedBeforeReturn, mayMissAFailure:
+		case countedBeforeReturn, mayMissAFailure, t.lossPrecedesReturn():
 			v.VotersUp = cluster.Opt[int]{}
 		case upKnown && votersKnown:
 			message += fmt.Sprintf(": %d of %s up", up, display.Count(voters, "voter"))

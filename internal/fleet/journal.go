@@ -46,7 +46,6 @@ type queuedRound struct {
 	verdict    cluster.Verdict
 	answers    []cluster.Answer
 	progress   cluster.Progress
-	findings   []event // about revisions
 	unfinished bool
 	hasMetrics bool // the metrics that it needs have been requested
 }
@@ -125,7 +124,7 @@ func (j *journal) advance(r *queuedRound, endpoints int, digests map[cluster.ID]
 	if len(j.held) == 0 {
 		j.heldSince = time.Now()
 	}
-	j.held = slices.Concat(j.held, t.events(), r.findings)
+	j.held = append(j.held, t.events()...)
 	if !t.outOfOrder() {
 		j.previous, j.state, j.remembered = t.after, j.state.next(t.after, digests), false
 	}
