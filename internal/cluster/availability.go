@@ -3,6 +3,8 @@ package cluster
 import (
 	"slices"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
 // Availability says whether clients can use a cluster, and if not, why. The values are stored, and are label values.
@@ -66,10 +68,17 @@ func (v *Verdict) Availability() Availability {
 		return v.availabilityWithQuorum()
 	case IsFalse(v.HasQuorum), v.QuorumUnknown == UnknownAuth && v.leaderless:
 		return NoQuorum
-	case v.QuorumUnknown == UnknownNoAnswer && !v.Up, v.lockedOutByExpiry:
+	case v.QuorumUnknown == UnknownNoAnswer && !v.Up, v.lockedOutByExpiry, v.isEveryVoterBlocked():
 		return Unreachable
 	}
 	return Unobserved
+}
+
+// isEveryVoterBlocked reports whether every voter has failed its read. Without a status, as while the only member
+// is being defragmented, that says nothing about the quorum. But no client can be served.
+func (v *Verdict) isEveryVoterBlocked() bool {
+	blocked := lists.Count(v.Members, func(m Member) bool { return m.Listed && IsFalse(m.Confirmed) })
+	return blocked > 0 && v.Voters == Known(blocked)
 }
 
 // noteSignsOfQuorum records what members give away although they refuse our login. etcd refuses a read only after a

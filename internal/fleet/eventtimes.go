@@ -26,7 +26,7 @@ func (t transition) dated(events []event) []event {
 		case store.ClusterReachable:
 			bringForward(events, isRepair, e.Time)
 		case store.LeaderChanged:
-			e.Time = laterOf(e.Time, timeOfFailure(events, e.Data["from"]))
+			t.placeLeaderChange(e, events)
 		default:
 		}
 	}
@@ -93,11 +93,22 @@ func bringForward(events []event, matches func(*event) bool, to time.Time) {
 	}
 }
 
-// timeOfFailure returns when the member with the given label failed, or zero.
-func timeOfFailure(events []event, label any) time.Time {
-	i := slices.IndexFunc(events, func(e event) bool { return isFailure(&e) && e.Member == label })
-	if i < 0 {
-		return time.Time{}
+// placeLeaderChange dates a change of the leader after the old leader's failure. A leader that is defragmented has
+// handed over before that, unless reads have waited for an election.
+func (t transition) placeLeaderChange(change *event, events []event) {
+	wasHandedOver := t.progress.Recovery.IsZero()
+	for i := range events {
+		e := &events[i]
+		if e.Member != change.Data["from"] {
+			continue
+		}
+
+		isDefragmentation := e.Type == store.MemberDefragmenting || e.Type == store.MemberDefragmented
+		switch {
+		case isDefragmentation && wasHandedOver:
+			e.Time = laterOf(e.Time, change.Time.Add(time.Microsecond))
+		case isFailure(e):
+			change.Time = laterOf(change.Time, e.Time)
+		}
 	}
-	return events[i].Time
 }

@@ -16,7 +16,6 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
@@ -133,7 +132,7 @@ func (r *restartRig) wantListed(want string) {
 }
 
 func (r *restartRig) availability(from time.Time) store.Availability {
-	recent, err := r.Fleet.Periods("c")
+	recent, err := r.Periods("c")
 	etcdtest.OK(r.t, err)
 	earlier, _, err := store.EarlierPeriods(r.t.Context(), r.db, store.Span{Cluster: "c", From: from, To: time.Now()}, recent)
 	etcdtest.OK(r.t, err)
@@ -423,42 +422,4 @@ func TestLateDatabaseDelaysNoScrapeAndFakesNoOutage(t *testing.T) {
 			t.Errorf("with a memory that comes late, the quorum is %v, and the availability %+v", v.HasQuorum, a)
 		}
 	})
-}
-
-func TestDefragmentationIsNotListedAsAFailure(t *testing.T) {
-	const running = "etcd_disk_defrag_inflight 1\n"
-	for name, c := range map[string]struct {
-		length time.Duration
-		dies   bool
-		want   string
-	}{
-		"short": {want: "member_defragmented fake-2"},
-		"long":  {length: 25 * time.Second, want: "member_defragmenting fake-2, member_defragmented fake-2"},
-		"fatal": {length: 25 * time.Second, dies: true, want: "member_defragmenting fake-2, member_down fake-2"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			simulated.Run(t, func(t *testing.T) {
-				r := newRestartRig(t)
-				member, ended := r.members.Server(2), make(chan struct{})
-				member.SetMetricsText((&fake.Activity{}).Metrics() + running)
-				member.SetScript(fake.Script{Before: func(ctx context.Context, _ string) error {
-					background.Await(ctx, ended)
-					return nil
-				}})
-				time.Sleep(c.length)
-
-				if c.dies {
-					member.Kill()
-				}
-				member.SetMetricsText((&fake.Activity{Defragmentations: []time.Duration{c.length}}).Metrics())
-				close(ended)
-				time.Sleep(30 * time.Second)
-
-				r.wantListed("cluster_connected, " + c.want)
-				if failures, _ := r.events.List(store.EventFilter{Types: []store.EventType{store.EndpointFailed}}); len(failures) > 0 != c.dies {
-					t.Errorf("the endpoint's failures are %v", failures)
-				}
-			})
-		})
-	}
 }

@@ -193,7 +193,7 @@ func TestOutageIsShownEverywhereAndSurvivesRestart(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		c := fake.New(t, 3)
 		s, began := startWithDefaults(t, c.Endpoints(), keeping), time.Now()
-		time.Sleep(31 * time.Second)
+		time.Sleep(31100 * time.Millisecond)
 		c.Server(0).Kill()
 		c.Server(1).Kill()
 		time.Sleep(5 * time.Second) // between two history points

@@ -28,7 +28,7 @@ func TestClusterPageShowsHealthAndFindings(t *testing.T) {
 	}
 	h := serve(t, &stub{views: []fleet.View{v}}, func(o *Options) { o.Prefix = "/etcd" })
 	code, first, _ := get(h, "/etcd/")
-	for _, want := range []string{"First reason.", `href="runbooks/EtcdMemberDown"`, `data-stream="live?last=1h"`} {
+	for _, want := range []string{"First reason.", `href="runbooks/EtcdMemberDown"`, `data-stream="live?"`} {
 		if code != 200 || !strings.Contains(first, want) {
 			t.Errorf("%d, the first page with the only cluster lacks %s:\n%s", code, want, first)
 		}
@@ -40,7 +40,7 @@ func TestClusterPageShowsHealthAndFindings(t *testing.T) {
 	for _, want := range []string{
 		`data-state="degraded"`, "prod&lt;script&gt;/x", "First reason.", `href="../runbooks/EtcdMemberDown"`,
 		"Second reason of member m1. The same applies to m2.", `<tr id="m-m1" class="unhealthy">`, `<tr id="m-m2" class="healthy">`,
-		`data-stream="../clusters/prod%3Cscript%3E%2Fx/live?last=1h"`,
+		`data-stream="../clusters/prod%3Cscript%3E%2Fx/live?"`,
 	} {
 		if !strings.Contains(page, want) {
 			t.Errorf("the page lacks %s:\n%s", want, page)

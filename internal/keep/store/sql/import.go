@@ -186,6 +186,8 @@ func (in *importer) add(l *line) error {
 		return fmt.Errorf("the time %s is before 1970", l.Time.Format(time.RFC3339))
 	case l.Kind == store.PointKind, l.Kind == sumKind:
 		return in.addValues(l)
+	case l.Kind == store.MemoryKind: // 1.9.0 exports it after a downgrade. It is no history, and belongs to one host.
+		return nil
 	case !slices.Contains(store.Kinds, l.Kind):
 		return fmt.Errorf("unknown kind %q: must be one of %s, %s, %s", l.Kind, store.PointKind, sumKind, joinWithCommas(store.Kinds))
 	case l.ID == "":

@@ -3,6 +3,7 @@ package sql
 import (
 	"bytes"
 	"reflect"
+	"strings"
 	"testing"
 	"time"
 
@@ -45,6 +46,34 @@ func TestOnlyNewestRevisionMarkIsStored(t *testing.T) {
 		ok(t, h.Export(t.Context(), &export, JSONLines))
 		if bytes.Contains(export.Bytes(), []byte(store.MarkKind)) {
 			t.Errorf("earlier versions cannot import %s", &export)
+		}
+	})
+}
+
+func TestMemoryIsNeitherExportedNorImported(t *testing.T) {
+	onEachDatabase(t, func(t *testing.T, c config.Storage) {
+		t.Parallel()
+		h, owner := open(t, c), store.MemoryOwner{Cluster: "east", Setting: "a", Host: "one"}
+		want := cluster.Memory{Cluster: 0xfdf818194e3a8c33, Members: []cluster.RememberedMember{{ID: 1, DownSince: time.Now().UTC()}}}
+		r, err := store.MemoryRecord(owner, time.Now(), want)
+		ok(t, err)
+		h.Keep(r)
+		ok(t, h.write(t.Context()))
+
+		_, err = h.Import(t.Context(), strings.NewReader(`{"kind":"cluster_memory","time":"2027-01-01T00:00:00Z","id":"east","body":{}}`))
+		ok(t, err)
+		records, err := h.Records(t.Context(), store.RecordFilter{Kind: store.MemoryKind})
+		if err != nil || len(records) != 1 {
+			t.Fatalf("got %v, %v", records, err)
+		}
+		if got, err := store.DecodeMemory(owner, records[0]); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("got %+v, %v", got, err)
+		}
+
+		var export bytes.Buffer
+		ok(t, h.Export(t.Context(), &export, JSONLines))
+		if export.Len() > 0 {
+			t.Errorf("the export has %s", &export)
 		}
 	})
 }

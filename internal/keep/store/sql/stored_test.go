@@ -106,8 +106,8 @@ func read(t *testing.T, file string) []byte {
 func TestStoredPeriodsWithoutLeadershipLeaveTheirGapsOut(t *testing.T) {
 	h := open(t, settings(filepath.Join(t.TempDir(), "history.db"), nil))
 	begin := time.Now().Add(-time.Hour).Truncate(time.Second).UTC()
-	at := func(minute time.Duration) string { return begin.Add(minute * time.Minute).Format(time.RFC3339) }
-	for _, minute := range []time.Duration{0, 2} {
+	at := func(minute int) string { return begin.Add(time.Duration(minute) * time.Minute).Format(time.RFC3339) }
+	for _, minute := range []int{0, 2} {
 		const row = `{"kind":"availability","time":%[2]q,"cluster":"lab","id":%[1]q,"subject":"available",` +
 			`"body":{"from":%[1]q,"to":%[2]q,"status":"available"},"source":"a","format":2}`
 		_, err := h.Import(t.Context(), strings.NewReader(fmt.Sprintf(row, at(minute), at(minute+1))))

@@ -42,6 +42,17 @@ func TestFormatTimesForecastsAndNumbers(t *testing.T) {
 	}
 }
 
+func TestOnlyAChosenWindowLimitsTheEvents(t *testing.T) {
+	t.Parallel()
+	now := time.Now()
+	for last, want := range map[string]bool{"": true, "15m": false, "1h": false, "3h": true} {
+		w, err := windowOf(url.Values{"last": {last}}, now, false)
+		if err != nil || w.listsEvent(now.Add(-2*time.Hour)) != want || !w.listsEvent(now.Add(time.Second)) {
+			t.Errorf("last=%s: an event of two hours ago must be listed: %t, and a new one always; %v", last, want, err)
+		}
+	}
+}
+
 // A link always shows the same time range.
 func TestWindowRoundTripsThroughQuery(t *testing.T) {
 	t.Parallel()
