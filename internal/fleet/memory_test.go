@@ -390,6 +390,28 @@ func TestMemoryOutlastsAChangeInDiscovery(t *testing.T) {
 	}
 }
 
+// PostgreSQL takes a moment to connect, in which the first rounds may already have fetched the member list.
+func TestMemoryThatFollowsTheFirstRoundStillCounts(t *testing.T) {
+	for _, dead := range [][]int{{2}, {1, 2}} {
+		for _, delay := range []time.Duration{100 * time.Millisecond, time.Second, 20 * time.Second} {
+			simulated.Run(t, func(t *testing.T) {
+				r := newRestartRig(t)
+				r.kill(dead...)()
+				time.Sleep(20 * time.Second)
+
+				r.restart(func() { r.db.opensAt = time.Now().Add(5*time.Second + delay) })
+				time.Sleep(40 * time.Second)
+				if up := r.scrape().Verdict.VotersUp; up != cluster.Known(3-len(dead)) {
+					t.Errorf("with %v dead and a delay of %v, %v voters are up", dead, delay, up)
+				}
+				if delay < recallGrace {
+					r.wantListed("cluster_connected")
+				}
+			})
+		}
+	}
+}
+
 func TestLateDatabaseDelaysNoScrapeAndFakesNoOutage(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		began, r := time.Now(), newRestartRig(t)

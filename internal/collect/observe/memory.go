@@ -128,29 +128,29 @@ func (r *recollection) applyTo(obs cluster.Observation) cluster.Observation {
 	return obs
 }
 
-// Recall makes the next rounds use a memory. It does nothing if a member has already returned a member list.
+// Recall makes the next rounds use a memory, unless they have already found another cluster. A database may take
+// longer to open than the first rounds, so whatever these have learnt is kept.
 func (o *Observer) Recall(m cluster.Memory) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.peers != nil || len(m.Members) == 0 {
+	hasList := o.peers != nil
+	if len(m.Members) == 0 || (hasList && o.peersCluster != m.Cluster) {
 		return
 	}
 
-	o.recalled = recollection{cluster: m.Cluster, list: m.List(), addresses: map[memberURL]addressState{}, isProvisional: true}
-	o.peers, o.peersCluster = o.recalled.list, m.Cluster
+	o.recalled = recollection{cluster: m.Cluster, list: m.List(), addresses: map[memberURL]addressState{}, isProvisional: !hasList}
+	if !hasList {
+		o.peers, o.peersCluster = o.recalled.list, m.Cluster
+	}
 
 	var urls []string
-	usesServiceDiscovery := len(o.opts.Cluster.Endpoints) == 0
 	for _, member := range m.Members {
 		for _, u := range slices.Concat(member.Configured, member.Advertised) {
-			o.recalled.addresses[memberURL{member.ID, u}] = expected
+			o.expectAt(memberURL{member.ID, u})
 			urls = append(urls, u)
 		}
-		if !usesServiceDiscovery {
-			continue
-		}
-		for _, u := range member.Configured { // It may list only the members that are running; see dropped.go.
-			o.lastAddresses[memberURL{member.ID, u}] = &lastAddress{cluster: m.Cluster, clientURLs: member.ClientURLs, configuredAt: time.Now()}
+		if usesServiceDiscovery := len(o.opts.Cluster.Endpoints) == 0; usesServiceDiscovery {
+			o.watchLastAddresses(m.Cluster, &member)
 		}
 	}
 
@@ -158,6 +158,29 @@ func (o *Observer) Recall(m cluster.Memory) {
 	if len(o.endpoints) == 0 {
 		o.allowAddressesLike(urls)
 		o.secure.Store(o.secure.Load() || o.opts.Cluster.TLS.Enabled)
+	}
+}
+
+// expectAt makes a failure at an address count against its member, also if a round has already tried it. The caller
+// must hold o.mu, and no round may have o.recalled yet.
+func (o *Observer) expectAt(key memberURL) {
+	o.recalled.addresses[key] = expected
+	for _, e := range o.endpoints {
+		if e.expectedMember == key.member && e.URL == key.url {
+			e.mu.Lock()
+			e.search.found, e.search.failure = true, nil
+			e.mu.Unlock()
+		}
+	}
+}
+
+// watchLastAddresses keeps asking where service discovery has led to a member, because it may list only those that
+// are running. See dropped.go. The caller must hold o.mu.
+func (o *Observer) watchLastAddresses(id cluster.ID, member *cluster.RememberedMember) {
+	for _, u := range member.Configured {
+		if key := (memberURL{member.ID, u}); o.lastAddresses[key] == nil {
+			o.lastAddresses[key] = &lastAddress{cluster: id, clientURLs: member.ClientURLs, configuredAt: time.Now()}
+		}
 	}
 }
 
