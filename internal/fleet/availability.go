@@ -113,7 +113,7 @@ func (m *monitor) finishRecord(ctx context.Context) {
 	if ctx.Err() != nil && cluster.IsTrue(r.Verdict.HasQuorum) {
 		m.recordUnfinished(withoutSilentMembers(r))
 	}
-	m.publishHeld(m.journal.order())
+	m.flushJournal()
 
 	a, now := &m.availability, time.Now()
 	if current, _ := a.state(); m.wasWatching(current.To, now) {

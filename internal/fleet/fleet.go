@@ -410,6 +410,7 @@ func (f *Fleet) Apply(s Settings) error {
 	}
 	if len(errs) > 0 {
 		for _, m := range added {
+			m.retired.Store(true)
 			m.close()
 		}
 	}

@@ -34,8 +34,8 @@ type journal struct {
 	// These are true until the first round after a memory, and until the first one that confirms a quorum.
 	remembered, remembersLostQuorum bool
 
-	held      []event // waiting for a cause, or behind an event that is
-	heldSince time.Time
+	held    []event     // waiting for a cause, or behind an event that is
+	release *time.Timer // publishes them after maxEventDelay; nil unless there are any
 
 	listed  atomic.Pointer[faults] // according to the published events; the map is never modified
 	fetches background.Group       // runs the requests for metrics
@@ -46,6 +46,7 @@ type queuedRound struct {
 	verdict    cluster.Verdict
 	answers    []cluster.Answer
 	progress   cluster.Progress
+	findings   []event // about revisions
 	unfinished bool
 	hasMetrics bool // the metrics that it needs have been requested
 }
@@ -80,12 +81,35 @@ func (m *monitor) drainJournal() {
 		lacksCause := order.recoveryUnexplained || (order.lossUnexplained && r.unfinished)
 		j.queue = slices.Delete(j.queue, 0, 1)
 
-		if lacksCause && time.Since(j.heldSince) < maxEventDelay {
-			background.Wake(m.availability.wake)
-			continue
+		if lacksCause {
+			m.awaitCause()
+		} else {
+			m.publishHeld(order)
 		}
-		m.publishHeld(order)
 	}
+}
+
+// awaitCause asks for another round, and limits how long the held events wait. The caller must hold recordMu.
+func (m *monitor) awaitCause() {
+	background.Wake(m.availability.wake)
+	if m.journal.release == nil {
+		m.journal.release = time.AfterFunc(maxEventDelay, func() {
+			m.recordMu.Lock()
+			defer m.recordMu.Unlock()
+			m.publishHeld(m.journal.order())
+		})
+	}
+}
+
+// flushJournal publishes everything without waiting any longer, so that the memory agrees with the events. The caller
+// must hold recordMu.
+func (m *monitor) flushJournal() {
+	j := &m.journal
+	for i := range j.queue {
+		j.advance(&j.queue[i], len(m.config().Endpoints), m.metrics.Digests())
+	}
+	j.queue = nil
+	m.publishHeld(j.order())
 }
 
 // takeSuspects returns the members whose metrics the queued rounds need. One request serves all of these rounds, so
@@ -121,10 +145,7 @@ func (j *journal) advance(r *queuedRound, endpoints int, digests map[cluster.ID]
 	j.track, t.changes = j.track.Next(t.after)
 	t.progress.Turns = j.turnsSinceMemory(&t.after, r.progress.Turns)
 
-	if len(j.held) == 0 {
-		j.heldSince = time.Now()
-	}
-	j.held = append(j.held, t.events()...)
+	j.held = slices.Concat(j.held, t.events(), r.findings)
 	if !t.outOfOrder() {
 		j.previous, j.state, j.remembered = t.after, j.state.next(t.after, digests), false
 	}
@@ -153,7 +174,10 @@ func (m *monitor) publishHeld(order eventOrder) {
 
 	// A fault can also end without an event of its own, as when its member is removed.
 	maps.DeleteFunc(order.faults, func(f fault, _ time.Time) bool { return f.member != 0 && !j.state.members[f.member].has(f.kind) })
-	j.held = nil
+	if j.release != nil {
+		j.release.Stop()
+	}
+	j.held, j.release = nil, nil
 	j.listed.Store(&order.faults)
 	m.publish(order.events...)
 	m.persistMemory()
@@ -165,9 +189,7 @@ func (m *monitor) closeJournal() {
 
 	m.recordMu.Lock()
 	defer m.recordMu.Unlock()
-	if len(m.journal.held) > 0 {
-		m.publishHeld(m.journal.order())
-	}
+	m.flushJournal()
 }
 
 // voters returns the voters in the last member list.

@@ -116,6 +116,7 @@ func (m *monitor) loadMemory(ctx context.Context) bool {
 // inheritMemory continues with what the monitor knew that a reload replaces.
 func (m *monitor) inheritMemory(old *monitor) {
 	old.recordMu.Lock()
+	old.flushJournal()
 	memory := old.memory()
 	old.recordMu.Unlock()
 

@@ -307,6 +307,47 @@ func TestOwnWrongPasswordMakesNoStrangers(t *testing.T) {
 	})
 }
 
+func TestStrangerThatRejectsUsHidesNoOutage(t *testing.T) {
+	simulated.Run(t, func(t *testing.T) {
+		began, r := time.Now(), newRestartRig(t)
+		stranger := r.members.Server(2)
+		first := r.restart(func() {
+			r.kill(0, 1)()
+			stranger.SetScript(fake.Script{Before: func(context.Context, string) error { return rpctypes.ErrGRPCUserEmpty }})
+		})
+		time.Sleep(10 * time.Second)
+		calls := stranger.Calls()
+		time.Sleep(20 * time.Second)
+
+		if a := r.availability(began); first.Verdict.Up || a.Unavailable < 25*time.Second || !maps.Equal(calls, stranger.Calls()) {
+			t.Errorf("up is %t, the availability %+v, and the stranger's calls went from %v to %v", first.Verdict.Up, a, calls, stranger.Calls())
+		}
+		if v := r.restart(func() { stranger.SetScript(fake.Script{}) }).Verdict; !v.Up {
+			t.Error("the address is forgotten, although it may have been the member that rejected us")
+		}
+	})
+}
+
+func TestFaultJustBeforeAStopIsListedOnce(t *testing.T) {
+	for delay := range 8 {
+		simulated.Run(t, func(t *testing.T) {
+			r := newRestartRig(t)
+			r.members.Server(2).Freeze()
+			time.Sleep(time.Duration(delay) * time.Second)
+
+			earlier := r.events
+			r.restart(func() {})
+			time.Sleep(20 * time.Second)
+
+			filter := store.EventFilter{Types: []store.EventType{store.MemberDown}}
+			before, _ := earlier.List(filter)
+			if after, _ := r.events.List(filter); len(before)+len(after) != 1 {
+				t.Errorf("a stop after %d s gives %v, and then %v", delay, before, after)
+			}
+		})
+	}
+}
+
 func TestVoterThatWasNeverSeenExplainsNoRecovery(t *testing.T) {
 	simulated.Run(t, func(t *testing.T) {
 		r := newRestartRig(t, func(r *restartRig) { r.kill(2)() })

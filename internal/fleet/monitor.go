@@ -243,10 +243,11 @@ func (m *monitor) record(r observe.Round) {
 	m.recordReads(&v)
 	m.discardOutdatedHashes(changes, r.NewFindings)
 
-	if m.recall.covers(&v) {
-		m.addToJournal(queuedRound{verdict: v, answers: r.Answers, progress: m.recordAvailability(&v)})
+	if findings := revisionEvents(&v, r.NewFindings); m.recall.covers(&v) {
+		m.addToJournal(queuedRound{verdict: v, answers: r.Answers, progress: m.recordAvailability(&v), findings: findings})
+	} else {
+		m.publish(findings...)
 	}
-	m.publish(revisionEvents(&v, r.NewFindings)...)
 	m.persistMark()
 	_, schedule := m.settings()
 	m.observer.CheckPeerPorts(&v, schedule.PeerPorts)

@@ -77,6 +77,15 @@ func (m revisionRig) reports(code, member string) {
 // found checks the events about the revision so far.
 func (m revisionRig) found(when string, want ...string) {
 	m.t.Helper()
+	etcdtest.Eventually(m.t, time.Minute, "no event waits for its cause", func() bool {
+		waiting, err := withMonitor(m.Fleet, "test", func(m *monitor) int {
+			m.recordMu.Lock()
+			defer m.recordMu.Unlock()
+			return len(m.journal.queue) + len(m.journal.held)
+		})
+		return err == nil && waiting == 0
+	})
+
 	events, _ := m.events.List(store.EventFilter{Types: []store.EventType{store.RevisionWentBack, store.MemberDataDiffers}})
 	var got []string
 	for _, e := range events {

@@ -34,6 +34,7 @@ const (
 	notRecalled addressState = iota
 	expected                 // a failure here counts against the member
 	lost                     // the memory has proved wrong, so only a member list can lead here again
+	suspended                // like lost, but without proof, so the next process will ask here again
 )
 
 func (r *recollection) expects(key memberURL) bool { return r.addresses[key] == expected }
@@ -75,28 +76,35 @@ func (r *recollection) isRefutedBy(a cluster.Answer) bool {
 
 func (r *recollection) isFromCluster(a cluster.Answer) bool { return a.Identity().Cluster == r.cluster }
 
-// isFromStranger reports whether somebody else has responded at a remembered address that is not configured.
-//
-// A server that rejects us, or that we do not trust, does not say who it is. It is a stranger only if a member
-// accepts us in the same round, because our own credentials may be at fault. And once a member list leads there, the
-// user must learn of the failure.
-func (r *recollection) isFromStranger(a cluster.Answer, memberAcceptsUs bool) bool {
+// isRejection reports whether a server has rejected our credentials, or we do not trust it. It then does not say
+// who it is.
+func isRejection(a cluster.Answer) bool {
+	f := a.StatusFailure
+	if f == nil || a.Identity().Member != 0 {
+		return false
+	}
+	return (f.Reason == cluster.ReasonAuth && f.Login == 0) || (f.Reason.TLS() && f.Reason != cluster.ReasonTLSExpired)
+}
+
+// blamesOurCredentials reports whether several servers reject us, and no member accepts us. One rejection is more
+// likely to come from a stranger, who must not hide that no member responds.
+func (r *recollection) blamesOurCredentials(answers []cluster.Answer) bool {
+	return lists.Count(answers, isRejection) > 1 && !slices.ContainsFunc(answers, r.isFromCluster)
+}
+
+// isFromStranger reports whether somebody else has responded at a remembered address that is not configured. A
+// rejection counts only while memory is the reason to ask. Once a member list leads there, the user must learn of it.
+func (r *recollection) isFromStranger(a cluster.Answer, blamesOurCredentials bool) bool {
 	state := r.addresses[memberURL{a.Wanted, a.Endpoint}]
-	id, failure := a.Identity(), a.StatusFailure
 	switch {
 	case state == notRecalled:
 		return false
-	case id.Member != 0:
-		return id.Cluster != r.cluster
-	case failure == nil:
-		return false
-	case failure.Reason == cluster.ReasonWrongMember:
-		return true
+	case isRejection(a):
+		return state == expected && !blamesOurCredentials
+	case a.Identity().Member != 0:
+		return !r.isFromCluster(a)
 	}
-
-	rejectsLogin := failure.Reason == cluster.ReasonAuth && failure.Login == 0
-	isNotTrusted := failure.Reason.TLS() && failure.Reason != cluster.ReasonTLSExpired
-	return state == expected && memberAcceptsUs && (rejectsLogin || isNotTrusted)
+	return a.StatusFailure != nil && a.StatusFailure.Reason == cluster.ReasonWrongMember
 }
 
 // applyTo adds what is remembered to an observation, and removes the answers to which memory has wrongly led.
@@ -117,8 +125,8 @@ func (r *recollection) applyTo(obs cluster.Observation) cluster.Observation {
 	if obs.Remembered == nil {
 		obs.Remembered = r.list
 	}
-	memberAcceptsUs := slices.ContainsFunc(obs.Answers, r.isFromCluster)
-	obs.Answers = slices.DeleteFunc(obs.Answers, func(a cluster.Answer) bool { return r.isFromStranger(a, memberAcceptsUs) })
+	blamesOurCredentials := r.blamesOurCredentials(obs.Answers)
+	obs.Answers = slices.DeleteFunc(obs.Answers, func(a cluster.Answer) bool { return r.isFromStranger(a, blamesOurCredentials) })
 	for i := range obs.Answers {
 		a := &obs.Answers[i]
 		if isUnidentified := a.Last.Member == 0 && a.Identity().Member == 0 && !a.Balanced; isUnidentified {
@@ -236,17 +244,20 @@ func (o *Observer) updateRecollection(r *round, m cluster.Membership) {
 		return
 	}
 
-	next, memberAcceptsUs := o.recalled, slices.ContainsFunc(answers, o.recalled.isFromCluster)
+	next, blamesOurCredentials := o.recalled, o.recalled.blamesOurCredentials(answers)
 	next.addresses = maps.Clone(next.addresses)
 	for _, a := range answers {
 		if a.Configured && o.recalled.isFromCluster(a) {
 			next.isProvisional = false
 		}
 
-		key, isStranger := memberURL{a.Wanted, a.Endpoint}, o.recalled.isFromStranger(a, memberAcceptsUs)
+		key, isStranger := memberURL{a.Wanted, a.Endpoint}, o.recalled.isFromStranger(a, blamesOurCredentials)
 		switch {
 		case o.recalled.expects(key) && (isStranger || o.isOnlyOutOfReach(a)):
 			next.addresses[key] = lost
+			if isRejection(a) {
+				next.addresses[key] = suspended
+			}
 			o.stopAsking(key)
 		case !isStranger && (a.Identity().Member != 0 || a.Balanced):
 			maps.DeleteFunc(next.addresses, func(other memberURL, _ addressState) bool { return other.url == a.Endpoint })
@@ -317,7 +328,7 @@ func (o *Observer) Memory() cluster.Memory {
 
 	configured := map[memberURL]bool{} // for each address, whether it was configured
 	for key, state := range o.recalled.addresses {
-		if state == expected {
+		if state != lost {
 			configured[key] = false
 		}
 	}

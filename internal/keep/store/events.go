@@ -188,7 +188,7 @@ var identifyingData = map[EventType][]string{
 	AlarmRaised: {"alarm"}, AlarmCleared: {"alarm"}, EndpointFailed: {"endpoint"}, EndpointAnswers: {"endpoint"},
 	LeaderChanged: {"term"}, ClusterReplaced: {"to"}, VersionChanged: {"to"}, KeysChanged: {"prefix"}, BenchmarkFinished: {"id"},
 	RemedyProposed: {"policy"}, RemedySucceeded: {"policy"}, RemedyFailed: {"policy"}, LockLeftBehind: {"lock"}, KeysFell: {"continued"},
-	RemedyStarted: {"policy"}, OperationStarted: {"id"}, OperationSucceeded: {"id"}, OperationFailed: {"id"},
+	RemedyStarted: {"policy"}, OperationStarted: {"id"}, OperationSucceeded: {"id"}, OperationFailed: {"id", "policy", "by"},
 }
 
 // subject returns a string that identifies what the event is about within its cluster. It starts with the event type.
