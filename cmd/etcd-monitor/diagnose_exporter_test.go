@@ -80,13 +80,13 @@ func TestDiagnoseMentionsPastOutageForOneHour(t *testing.T) {
 
 		members.Server(0).Kill()
 		time.Sleep(time.Minute)
-		if out := diagnosis(t, exitUnhealthy, asInAlerts, "critical  00:00:15 UTC"); strings.Count(out, "[unreachable]") != 1 {
+		if out := diagnosis(t, exitUnhealthy, asInAlerts, "critical  00:00:20 UTC"); strings.Count(out, "[unreachable]") != 1 {
 			t.Error("a finding that both have is not shown once")
 		}
 
 		members.Server(0).Restart()
 		time.Sleep(55 * time.Minute)
-		diagnosis(t, cli.ExitOK, asInAlerts, "Caution: The exporter saw this at 00:00:15 UTC")
+		diagnosis(t, cli.ExitOK, asInAlerts, "Caution: The exporter saw this at 00:00:20 UTC")
 
 		time.Sleep(10 * time.Minute)
 		if out := diagnosis(t, cli.ExitOK, asInAlerts, "no changes in the last hour"); strings.Contains(out, "Caution") {
@@ -107,7 +107,7 @@ func TestDiagnoseMatchesDownClusterByTargetFile(t *testing.T) {
 		etcdtest.OK(t, os.WriteFile(targets, fmt.Appendf(nil, "- targets: [%q]", members.Server(0).URL), 0o600))
 		etcdtest.OK(t, os.WriteFile(path, fmt.Appendf(nil, "etcd: {name: team/main, file: %q}\napi: {port: 9379}", targets), 0o600))
 
-		diagnosis(t, exitUnhealthy, "--config.file="+path, "critical  00:00:15 UTC")
+		diagnosis(t, exitUnhealthy, "--config.file="+path, "critical  00:00:20 UTC")
 	})
 }
 
