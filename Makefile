@@ -127,7 +127,7 @@ test-rules: rule-tools test-programs ## test the rules and dashboards (promtool,
 	@$(call tier,rules) -p 2 $(PACKAGES) -- -vet off
 
 .PHONY: test-promtool
-test-promtool: ## run promtool test rules on rules/tests/*.yml, one file per processor; test-rules covers the same files
+test-promtool: ## run promtool test rules on rules/tests/*.yml, one file per processor; test-rules is faster, because it loads only the rules that a test needs
 	promtool=$$(tools/build.sh promtool) && \
 		printf '%s\n' rules/tests/*.yml | xargs -n 1 -P $(PROCESSORS) "$$promtool" test rules
 

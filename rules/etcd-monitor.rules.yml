@@ -469,9 +469,9 @@ groups:
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q}[2m]))"
             $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-            {{ $labels.member }} in {{ $labels.cluster }} has no current leader, so its clients cannot write. {{ range printf
-            "max by (cluster) (etcd_monitor_cluster_failure_tolerance{cluster=%q})" $labels.cluster |
-            query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
+            {{ $labels.member }} in {{ $labels.cluster }} has no current leader, so its clients cannot write.
+            {{ range printf "max by (cluster) (etcd_monitor_cluster_failure_tolerance{cluster=%q})" $labels.cluster | query -}}
+            {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
             {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost
             its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop a member{{ end }}.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was cut off from its peers.'
@@ -807,9 +807,9 @@ groups:
           description: >-
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_down',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_down',member=%q}[2m]))"
             $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-            {{ $labels.member }} in {{ $labels.cluster }} is not responding to etcd-monitor. {{ range printf
-            "max by (cluster) (etcd_monitor_cluster_failure_tolerance{cluster=%q})" $labels.cluster |
-            query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
+            {{ $labels.member }} in {{ $labels.cluster }} is not responding to etcd-monitor.
+            {{ range printf "max by (cluster) (etcd_monitor_cluster_failure_tolerance{cluster=%q})" $labels.cluster | query -}}
+            {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
             {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost
             its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop a member{{ end }}.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was down.'
@@ -856,9 +856,9 @@ groups:
             "group by (reason) (last_over_time(etcd_monitor_member_unreachable{cluster=%q,endpoint=%q}[3m]) or last_over_time(etcd_monitor_member_unreachable{cluster=%q,exported_endpoint=%q}[3m]))"
             $labels.cluster $labels.endpoint $labels.cluster $labels.endpoint | query | sortByLabel "reason" }}
             ({{ range $i, $e := . }}{{ if $i }}, {{ end }}{{ .Labels.reason }}{{ end }}){{ end }}. A member of
-            {{ $labels.cluster }} is down or never joined, or the address is out of date. {{ range printf
-            "max by (cluster) (etcd_monitor_cluster_failure_tolerance{cluster=%q})" $labels.cluster |
-            query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
+            {{ $labels.cluster }} is down or never joined, or the address is out of date.
+            {{ range printf "max by (cluster) (etcd_monitor_cluster_failure_tolerance{cluster=%q})" $labels.cluster | query -}}
+            {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
             {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost
             its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop a member{{ end }}.
           resolved: 'The endpoint {{ $labels.endpoint }} of etcd cluster {{ $labels.cluster }} was not responding.'
@@ -907,9 +907,9 @@ groups:
             {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_unstarted'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_unstarted'}[2m]))"
             $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
             Members of {{ $labels.cluster }} that have never started: {{ $value | humanize }}. If they
-            are voting members, they raise the quorum size. {{ range printf
-            "max by (cluster) (etcd_monitor_cluster_failure_tolerance{cluster=%q})" $labels.cluster |
-            query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
+            are voting members, they raise the quorum size.
+            {{ range printf "max by (cluster) (etcd_monitor_cluster_failure_tolerance{cluster=%q})" $labels.cluster | query -}}
+            {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
             {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost
             its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop a member{{ end }}.
           resolved: 'etcd cluster {{ $labels.cluster }} had a member that was added but not started.'

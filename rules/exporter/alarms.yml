@@ -29,8 +29,7 @@ groups:
         annotations:
           summary: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} became full{{ else }}The {{ $labels.alarm }} alarm is active in etcd cluster {{ $labels.cluster }}{{ end }}.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='alarm_active',member=%q,subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='alarm_active',member=%q,subject=%q}[2m]))"
-            $labels.cluster $labels.member $labels.alarm $labels.cluster $labels.member $labels.alarm | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause_of_alarm}
             {{ $labels.cluster }} rejects writes until the {{ $labels.alarm }} alarm{{ with $labels.member }} on
             {{ . }}{{ end }} is disarmed. {{- if eq $labels.alarm "NOSPACE" }} {{- range printf
             "max(etcd_monitor_member_db_size_bytes{cluster=%q,member=%q})"
@@ -39,10 +38,10 @@ groups:
             $labels.cluster $labels.member | query }}, quota: {{ .Value | humanize1024 }}B{{ end }}.{{ end }}
             Reclaim space if needed, then disarm the alarm {{- else }} Do not disarm it until the cause is fixed{{ end }}.
           resolved: '{{ if eq $labels.alarm "NOSPACE" }}The database of etcd cluster {{ $labels.cluster }} was full{{ else }}The {{ $labels.alarm }} alarm was active in etcd cluster {{ $labels.cluster }}{{ end }}.'
-          command: etcd-monitor {{ if eq $labels.alarm "NOSPACE" }}ctl repair nospace{{ else }}diagnose{{ end }} --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: etcd-monitor {{ if eq $labels.alarm "NOSPACE" }}ctl repair nospace{{ else }}diagnose{{ end }} ${cluster_flags}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # Requires --collector.hash. Hashes are compared at the same revision on all
       # members, and only rarely, so the alert is kept for a while.
@@ -63,11 +62,10 @@ groups:
         annotations:
           summary: 'The members of etcd cluster {{ $labels.cluster }} hold different data.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='data_inconsistent'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='data_inconsistent'}[2m]))"
-            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause}
             What a client of {{ $labels.cluster }} reads depends on the member it is connected to.
           resolved: 'The members of etcd cluster {{ $labels.cluster }} held different data.'
-          command: etcd-monitor ctl repair corrupt --dry-run --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: etcd-monitor ctl repair corrupt --dry-run ${cluster_flags}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDataInconsistent.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}

@@ -13,14 +13,13 @@ groups:
         annotations:
           summary: 'The last backup of etcd cluster {{ $labels.cluster }} is {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }} old.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_too_old'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_too_old'}[2m]))"
-            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause}
             The backups of {{ $labels.cluster }} have stopped or are failing. A restore would lose all later changes.
           resolved: 'The last backup of etcd cluster {{ $labels.cluster }} was too old.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotTooOld.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # Since when the first backup has been awaited. It is -Inf once there was a backup or the alert
       # has fired, so that backups that vanish are not mistaken for a new cluster.
@@ -48,14 +47,13 @@ groups:
         annotations:
           summary: 'No backup was found for etcd cluster {{ $labels.cluster }}.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_never_taken'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='snapshot_never_taken'}[2m]))"
-            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause}
             The configured backup location for {{ $labels.cluster }} is empty or cannot be read.
           resolved: 'etcd cluster {{ $labels.cluster }} had no known backup.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotNeverTaken.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # Not every backup has to be tested, but one in seven must be. If there has been
       # no backup since the last test, the two alerts above fire instead.
@@ -82,5 +80,5 @@ groups:
           resolved: 'etcd cluster {{ $labels.cluster }} had no recent backup that was known to have passed a test restore.'
           command: etcd-monitor render runbook EtcdSnapshotUnproven
           run_on: the exporter's host
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotUnproven.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}

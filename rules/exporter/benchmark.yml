@@ -44,8 +44,8 @@ groups:
           resolved: 'A {{ $labels.benchmark }} benchmark{{ with $labels.benchmark_scenario }} ({{ . }}){{ end }} of etcd cluster {{ $labels.cluster }} missed its {{ $labels.slo }} objective.'
           command: etcd-monitor render runbook EtcdBenchmarkSLOViolated
           run_on: the exporter's host
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkSLOViolated.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # Only for benchmarks that run at a known interval. A single failure, which comes one interval
       # after the last success, is tolerated. If no success is known, the first failure counts.
@@ -71,8 +71,8 @@ groups:
           resolved: 'A {{ $labels.benchmark }} benchmark{{ with $labels.benchmark_scenario }} ({{ . }}){{ end }} of etcd cluster {{ $labels.cluster }} was failing.'
           command: curl -sS http://localhost:9091/metrics | grep benchmark_last_
           run_on: the Pushgateway host
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkFailing.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # Only for benchmarks that run at a known interval. This compares two clocks, which
       # matters only for runs minutes apart.
@@ -93,8 +93,8 @@ groups:
           resolved: 'A {{ $labels.benchmark }} benchmark{{ with $labels.benchmark_scenario }} ({{ . }}){{ end }} of etcd cluster {{ $labels.cluster }} was overdue.'
           command: kubectl get cronjobs,jobs -A | grep benchmark
           run_on: a machine with kubectl access to the benchmark of {{ $labels.cluster }}
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkStale.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # From the Pushgateway's own metrics: it records when it last rejected a push. A job with
       # another name is recognised by the results that it has pushed before.
@@ -119,5 +119,5 @@ groups:
           resolved: 'The Pushgateway rejected results from the {{ $labels.benchmark }} benchmark{{ with $labels.benchmark_scenario }} ({{ . }}){{ end }} of etcd cluster {{ $labels.cluster }}.'
           command: curl -sS http://localhost:9091/metrics | grep -E '^push_(failure_)?time_seconds'
           run_on: the Pushgateway host
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBenchmarkPushFailing.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}

@@ -37,15 +37,14 @@ groups:
         annotations:
           summary: 'etcd cluster {{ $labels.cluster }} has a persistent {{ $labels.code }} finding.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='finding_persists',member=%q,subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='finding_persists',member=%q,subject=%q}[2m]))"
-            $labels.cluster $labels.member $labels.code $labels.cluster $labels.member $labels.code | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause_of_finding}
             {{ $labels.code }} persists{{ with $labels.member }} on {{ . }}{{ end }} in
             {{ $labels.cluster }}.
           resolved: 'etcd cluster {{ $labels.cluster }} had a persistent {{ $labels.code }} finding.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFindingPersists.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # Never sent. Alertmanager mutes warnings by the `kind` label of their cause. This alert
       # copies the kind of the other alerts and extends it in time, because a consequence stays
@@ -63,5 +62,5 @@ groups:
         annotations:
           summary: 'A fault in etcd cluster {{ $labels.cluster }} has its own alert ({{ $labels.kind }}).'
           description: That alert is firing, is pending or has just resolved. Alerts on its consequences are muted.
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFaultKnown.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}

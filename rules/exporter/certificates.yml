@@ -16,14 +16,13 @@ groups:
         annotations:
           summary: 'A certificate for etcd cluster {{ $labels.cluster }} {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }}{{ end }}.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q}[2m]))"
-            $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause_of_certificate}
             Renew {{ $labels.subject }} ({{ or $labels.file $labels.endpoint }}) for {{ $labels.cluster }}.
           resolved: 'A certificate for etcd cluster {{ $labels.cluster }} was about to expire, or had expired.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCertificateExpiring.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # The range is short enough to end the page within a quarter of an hour after a member is
       # removed.
@@ -62,12 +61,11 @@ groups:
         annotations:
           summary: 'A certificate for etcd cluster {{ $labels.cluster }} {{ if lt $value 0.0 }}has expired{{ else if $value }}expires in {{ $value | humanizeDuration | reReplaceAll "([dhm]( [1-9].?[hm])?) .*|[.][0-9]+" "$1" }}{{ else }}was about to expire when it was last seen{{ end }}.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='certificate_expiring',subject=%q}[2m]))"
-            $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) $labels.cluster (print $labels.subject " of " (or $labels.file $labels.endpoint)) | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause_of_certificate}
             TLS connections fail once a certificate has expired. Renew {{ $labels.subject }}
             ({{ or $labels.file $labels.endpoint }}) for {{ $labels.cluster }}.
           resolved: 'A certificate for etcd cluster {{ $labels.cluster }} was about to expire, or had expired.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCertificateExpiring.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}

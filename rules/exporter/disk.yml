@@ -69,15 +69,14 @@ groups:
         annotations:
           summary: 'Disk syncs on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} are slow.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause_of_member}
             WAL syncs on {{ $labels.member }} in {{ $labels.cluster }} are taking over {{ $value | humanizeDuration }} (p99). Below
             10ms is healthy. Every write waits for a sync.
           resolved: 'Disk syncs on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were slow.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # The percentile if it reaches the critical limit, 0 if it does not, and absent if that is
       # unknown.
@@ -142,16 +141,15 @@ groups:
         annotations:
           summary: 'Disk syncs on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} are very slow.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='wal_fsync_slow',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause_of_member}
             {{ if $value }}WAL syncs on {{ $labels.member }} in {{ $labels.cluster }} are taking over
             {{ $value | humanizeDuration }} (p99). Expect timeouts and failed writes{{ else }}{{ $labels.member }} in
             {{ $labels.cluster }} cannot be measured right now. The alert keeps firing until recovery is confirmed{{ end }}.
           resolved: 'Disk syncs on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were slow enough to make writes fail.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # Three stalls in an hour, counted like the changes in EtcdLeaderFlapping. VictoriaMetrics
       # counts the first sample as a change, so causes that never occurred must be excluded.
@@ -169,15 +167,14 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} keeps stalling.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_stalling',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_stalling',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause_of_member}
             {{ $labels.member }} in {{ $labels.cluster }} stalled at least {{ $value | printf "%.0f" }} times in the last hour, for
             seconds at a time. Each stall can expire leases and interrupt clients.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} stalled repeatedly.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberStalling.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # A defragmentation counts as one long commit.
       - alert: EtcdBackendCommitSlow
@@ -191,15 +188,14 @@ groups:
         annotations:
           summary: 'Database commits on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} are slow.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='backend_commit_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='backend_commit_slow',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause_of_member}
             Commits on {{ $labels.member }} in {{ $labels.cluster }} are taking over {{ $value | humanizeDuration }} (p99). Below
             25ms is healthy.
           resolved: 'Database commits on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were slow.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBackendCommitSlow.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # Members probe their peers even without traffic. Half of the samples include setting up a
       # connection, with DNS and TLS, so the lower quartile is the median of those that measure the
@@ -226,16 +222,15 @@ groups:
         annotations:
           summary: 'The network from {{ $labels.member }} to {{ $labels.peer }} in etcd cluster {{ $labels.cluster }} is slow.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='peer_round_trip_slow',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='peer_round_trip_slow',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause_of_member}
             Most round trips from {{ $labels.member }} to {{ $labels.peer }} in {{ $labels.cluster }} take more than
             {{ $value | humanizeDuration }}, including the peer's response time. They must fit within the heartbeat interval (100ms
             by default).
           resolved: 'The network from member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} to its peer {{ $labels.peer }} was slow.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdPeerRoundTripSlow.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # Expected, and never sent to anyone: Alertmanager uses it to mute other
       # alerts for the same member.
@@ -246,5 +241,5 @@ groups:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is being defragmented.'
           description: >-
             {{ $labels.member }} in {{ $labels.cluster }} will not respond until its defragmentation has finished.
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDefragRunning.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}

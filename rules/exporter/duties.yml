@@ -19,7 +19,7 @@ groups:
           resolved: 'etcd-monitor {{ $labels.instance }} was unable to write history to its database.'
           command: journalctl -u etcd-monitor | grep 'history cannot be written' | tail -3
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorStorageFailing.md
+          runbook_url: ${runbook_url}
           dashboard_url: /d/etcd-monitor-cluster
 
       - alert: EtcdMonitorStorageDropping
@@ -35,7 +35,7 @@ groups:
           resolved: 'etcd-monitor {{ $labels.instance }} was losing history.'
           command: journalctl -u etcd-monitor | grep history | tail -3
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorStorageDropping.md
+          runbook_url: ${runbook_url}
           dashboard_url: /d/etcd-monitor-cluster
 
       # 512 MiB last for a day or more, even with a hundred clusters.
@@ -55,7 +55,7 @@ groups:
           resolved: 'The history disk of etcd-monitor {{ $labels.instance }} was nearly full.'
           command: df -h /var/lib/etcd-monitor
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorStorageNearlyFull.md
+          runbook_url: ${runbook_url}
           dashboard_url: /d/etcd-monitor-cluster
 
       # A remediation policy whose conditions are met, and which nothing is blocking.
@@ -73,8 +73,8 @@ groups:
           resolved: 'The {{ $labels.policy }} remediation policy proposed a remedy for etcd cluster {{ $labels.cluster }}.'
           command: curl -fsSG http://localhost:8080/api/v1/events -d type=remedy_proposed -d format=csv -d 'cluster={{ $labels.cluster | urlquery }}'
           run_on: the exporter's host, with https and a login if the exporter requires them
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRemedyProposed.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # The policy tries again after a pause, but not for ever.
       - alert: EtcdRemedyFailed
@@ -89,8 +89,8 @@ groups:
           resolved: 'The {{ $labels.policy }} remediation policy failed to repair etcd cluster {{ $labels.cluster }}.'
           command: curl -fsSG http://localhost:8080/api/v1/events -d type=remedy_failed -d format=csv -d 'cluster={{ $labels.cluster | urlquery }}'
           run_on: the exporter's host, with https and a login if the exporter requires them
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRemedyFailed.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # The exporter has waited for 15 minutes already.
       - alert: EtcdLockLeftBehind
@@ -103,7 +103,7 @@ groups:
             No other operation or remedy can start on {{ $labels.cluster }}. The cluster's status page shows who holds the
             lock, and the command that releases it if that process has crashed.
           resolved: 'An operation held the lock on etcd cluster {{ $labels.cluster }} for too long.'
-          command: etcd-monitor ctl unlock --dry-run --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: etcd-monitor ctl unlock --dry-run ${cluster_flags}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLockLeftBehind.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}

@@ -78,8 +78,8 @@ groups:
           resolved: 'The alerts for etcd cluster {{ $labels.cluster }} were missing the {{ $labels.missing }} metric.'
           command: etcd-monitor check prometheus http://localhost:9090
           run_on: the Prometheus host
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMetricsMissing.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # Whether an alarm still has a series, 1 or 0, while a member responds. An alarm that names no
       # current member loses its series when it is disarmed. The PrometheusRule that contains
@@ -128,7 +128,7 @@ groups:
           resolved: 'Prometheus had never reached the etcd-monitor target {{ $labels.instance }}.'
           command: etcd-monitor check prometheus http://localhost:9090
           run_on: the Prometheus host
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerTargetNeverUp.md
+          runbook_url: ${runbook_url}
           dashboard_url: /d/etcd-monitor-cluster
 
       # A round includes a linearizable read, so a raised latency limit allows for longer rounds.
@@ -146,10 +146,10 @@ groups:
             {{ $value | printf "%.3g" | humanizeDuration }} or longer. A member that hangs delays each round until the
             timeout, which delays alerts by the same amount.
           resolved: 'The checks of etcd cluster {{ $labels.cluster }} were slow.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeSlow.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # A dead man's switch: it always fires. If it stops arriving, Prometheus,
       # Alertmanager or the connection between them is broken.
@@ -161,5 +161,5 @@ groups:
           description: >-
             This alert always fires. If it stops arriving, either Prometheus has stopped evaluating rules or Alertmanager
             has stopped delivering alerts.
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorWatchdog.md
+          runbook_url: ${runbook_url}
           dashboard_url: /d/etcd-monitor-cluster

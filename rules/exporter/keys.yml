@@ -14,7 +14,7 @@ groups:
             save a snapshot now: they stay in the history only until the next compaction. If the cluster has lost its data,
             only a backup has them.
           resolved: 'The number of keys in etcd cluster {{ $labels.cluster }} dropped sharply. The alert has expired, but the keys may still be missing.'
-          command: etcd-monitor ctl snapshot save etcd-backups/ --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: etcd-monitor ctl snapshot save etcd-backups/ ${cluster_flags}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdKeysFell.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}

@@ -240,17 +240,16 @@ groups:
         annotations:
           summary: '{{ with $labels.member }}Member {{ . }} of {{ end }}etcd cluster {{ $labels.cluster }} is slow ({{ $labels.op }}).'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='latency_high',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='latency_high',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause_of_member}
             The 99th percentile latency of {{ $labels.op }} probes{{ with $labels.member }} through {{ . }}{{ end }} in {{ $labels.cluster }} is
             {{ $value | printf "%.3g" | humanizeDuration }}{{ range printf
             "etcd_monitor:threshold{cluster=%q,name=\"max_latency_seconds\"}" $labels.cluster | query }}; the limit is
             {{ .Value | humanizeDuration }}{{ end }}.
           resolved: '{{ with $labels.member }}Member {{ . }} of {{ end }}etcd cluster {{ $labels.cluster }} was slow ({{ $labels.op }}).'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # Objective: 99.9 % of probes within the limit, over 30 days. At 14.4 times the allowed
       # failure rate, the error budget is gone in two days; at 6 times, in five. The short window
@@ -325,16 +324,15 @@ groups:
         annotations:
           summary: 'Many requests to etcd cluster {{ $labels.cluster }} are slow or failing ({{ $labels.op }}).'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'}[2m]))"
-            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause}
             {{ if $value }}In the last hour, {{ $value | printf "%.3g" | humanizePercentage }} of probes to
             {{ $labels.cluster }} failed or were slow. The objective allows 0.1%{{ else }}{{ $labels.cluster }} cannot be
             measured right now. The alert keeps firing until recovery is confirmed{{ end }}.
           resolved: 'Too many {{ $labels.op }} probes of etcd cluster {{ $labels.cluster }} were slow or failed.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLatencySLOBurn.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # An outage that had its own alert stays in the long windows after its repair. It
       # counts only if the failures go on. A single restart of each member does not count either.
@@ -357,12 +355,11 @@ groups:
         annotations:
           summary: 'In recent hours, too many requests to etcd cluster {{ $labels.cluster }} were slow or failed ({{ $labels.op }}).'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='latency_slo_burn'}[2m]))"
-            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause}
             In the last six hours, {{ $value | printf "%.3g" | humanizePercentage }} of probes to {{ $labels.cluster }}
             failed or were slow. The objective allows 0.1%.
           resolved: 'Too many {{ $labels.op }} probes of etcd cluster {{ $labels.cluster }} were slow or failed.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLatencySLOBurn.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}

@@ -31,18 +31,14 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is down.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_down',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_down',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-            {{ $labels.member }} in {{ $labels.cluster }} is not responding to etcd-monitor. {{ range printf
-            "max by (cluster) (etcd_monitor_cluster_failure_tolerance{cluster=%q})" $labels.cluster |
-            query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
-            {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost
-            its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop a member{{ end }}.
+            ${cause_of_member}
+            {{ $labels.member }} in {{ $labels.cluster }} is not responding to etcd-monitor.
+            ${tolerance}
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was down.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # Configured endpoints that have not responded since the exporter started. If members
       # advertise other addresses, it is unknown which member such an endpoint is. The last sample
@@ -76,22 +72,18 @@ groups:
         annotations:
           summary: 'The endpoint {{ $labels.endpoint }} of etcd cluster {{ $labels.cluster }} is not responding.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='endpoint_down'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='endpoint_down'}[2m]))"
-            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause}
             {{ $labels.endpoint }} has not responded since etcd-monitor was started{{ with printf
             "group by (reason) (last_over_time(etcd_monitor_member_unreachable{cluster=%q,endpoint=%q}[3m]) or last_over_time(etcd_monitor_member_unreachable{cluster=%q,exported_endpoint=%q}[3m]))"
             $labels.cluster $labels.endpoint $labels.cluster $labels.endpoint | query | sortByLabel "reason" }}
             ({{ range $i, $e := . }}{{ if $i }}, {{ end }}{{ .Labels.reason }}{{ end }}){{ end }}. A member of
-            {{ $labels.cluster }} is down or never joined, or the address is out of date. {{ range printf
-            "max by (cluster) (etcd_monitor_cluster_failure_tolerance{cluster=%q})" $labels.cluster |
-            query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
-            {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost
-            its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop a member{{ end }}.
+            {{ $labels.cluster }} is down or never joined, or the address is out of date.
+            ${tolerance}
           resolved: 'The endpoint {{ $labels.endpoint }} of etcd cluster {{ $labels.cluster }} was not responding.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # A member that keeps restarting is up again before EtcdMemberDown fires. Only a restart resets
       # a process's CPU time. Three rolling restarts, as for a new CA, are no crash loop. Members can
@@ -116,10 +108,10 @@ groups:
             {{ $labels.member }} in {{ $labels.cluster }} restarted at least
             {{ $value | printf "%.0f" }} times within an hour.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} restarted repeatedly.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberRestarting.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # A member counts towards the quorum size as soon as it is added. Starting it
       # should take less than ten minutes.
@@ -130,19 +122,15 @@ groups:
         annotations:
           summary: 'etcd cluster {{ $labels.cluster }} has a member that was added but never started.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='member_unstarted'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='member_unstarted'}[2m]))"
-            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause}
             Members of {{ $labels.cluster }} that have never started: {{ $value | humanize }}. If they
-            are voting members, they raise the quorum size. {{ range printf
-            "max by (cluster) (etcd_monitor_cluster_failure_tolerance{cluster=%q})" $labels.cluster |
-            query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
-            {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost
-            its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop a member{{ end }}.
+            are voting members, they raise the quorum size.
+            ${tolerance}
           resolved: 'etcd cluster {{ $labels.cluster }} had a member that was added but not started.'
-          command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' member list -w table
+          command: etcd-monitor ctl ${cluster_flags} member list -w table
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberUnstarted.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       - alert: EtcdLearnerStuck
         expr: max by (cluster, member) (last_over_time(etcd_monitor_member_is_learner[15m])) == 1
@@ -154,10 +142,10 @@ groups:
             {{ $labels.member }} in {{ $labels.cluster }} is still a learner. A learner does not vote, so
             it adds no fault tolerance until it is promoted.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was a learner for too long.'
-          command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' endpoint status --cluster -w table
+          command: etcd-monitor ctl ${cluster_flags} endpoint status --cluster -w table
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLearnerStuck.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # Silent for a day, to leave time for an upgrade.
       - alert: EtcdVersionSkew
@@ -175,10 +163,10 @@ groups:
             $labels.cluster | query | sortByLabel "version" }}{{ if $i }},{{ else }}. Members by version:{{ end }}
             {{ .Labels.version }} ({{ .Value | humanize }}){{ end }}.
           resolved: 'The members of etcd cluster {{ $labels.cluster }} were running different versions.'
-          command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' endpoint status --cluster -w table
+          command: etcd-monitor ctl ${cluster_flags} endpoint status --cluster -w table
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdVersionSkew.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       - alert: EtcdDowngradeOpen
         expr: max by (cluster) (last_over_time(etcd_monitor_member_downgrade_enabled[15m])) == 1
@@ -190,10 +178,10 @@ groups:
             A downgrade of {{ $labels.cluster }} was enabled, but neither completed nor cancelled. While it is pending, no
             upgrade takes effect, and new members can join only with the older version.
           resolved: 'A downgrade of etcd cluster {{ $labels.cluster }} was pending.'
-          command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' endpoint status --cluster -w table
+          command: etcd-monitor ctl ${cluster_flags} endpoint status --cluster -w table
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDowngradeOpen.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # Informational: membership changes should never go unnoticed.
       - alert: EtcdMembershipChanged
@@ -204,10 +192,10 @@ groups:
           description: >-
             Members of {{ $labels.cluster }} were added, removed or promoted within the last 15 minutes.
           resolved: 'The membership of etcd cluster {{ $labels.cluster }} changed.'
-          command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' member list -w table
+          command: etcd-monitor ctl ${cluster_flags} member list -w table
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMembershipChanged.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # Revisions are compared within one scrape of one exporter, or the time
       # between two scrapes would look like lag. A busy cluster writes thousands of
@@ -226,12 +214,11 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is falling behind.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='revision_lag',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='revision_lag',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause_of_member}
             {{ $labels.member }} in {{ $labels.cluster }} is {{ $value | printf "%.0f" }} revisions behind the other members.
             Serializable reads from it return stale data, and it cannot take over if another member fails.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was behind the others.'
-          command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' endpoint status --cluster -w table
+          command: etcd-monitor ctl ${cluster_flags} endpoint status --cluster -w table
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdRevisionLag.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}

@@ -206,7 +206,7 @@ groups:
           description: >-
             Prometheus cannot scrape an etcd-monitor instance that monitors {{ $labels.cluster }}. Alerts about members that are
             scraped through it are muted.
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
+          runbook_url: ${runbook_url}
           dashboard_url: /d/etcd-monitor-cluster
 
       # Exporters that are down while others still monitor each of their clusters,
@@ -263,7 +263,7 @@ groups:
           resolved: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} was down{{ with printf "etcd_monitor:exporter_missed{job=%q,instance=%q,cluster!=%q}" $labels.job $labels.instance $labels.cluster | query | sortByLabel "cluster" }}, so no exporter was monitoring etcd cluster {{ (first .).Labels.cluster }}{{ if gt (len .) 1 }} and others{{ end }}{{ end }}.'
           command: journalctl -u etcd-monitor | tail -20
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
+          runbook_url: ${runbook_url}
           dashboard_url: /d/etcd-monitor-cluster
 
       - alert: EtcdMonitorDown
@@ -278,7 +278,7 @@ groups:
           resolved: 'etcd-monitor{{ with $labels.instance }} {{ . }}{{ end }} was down.'
           command: journalctl -u etcd-monitor | tail -20
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
+          runbook_url: ${runbook_url}
           dashboard_url: /d/etcd-monitor-cluster
 
       # A target label `cluster` replaces ours unless Prometheus honours our labels. Then
@@ -295,8 +295,8 @@ groups:
           resolved: 'All clusters monitored by etcd-monitor {{ $labels.instance }} appeared as etcd cluster {{ $labels.cluster }}.'
           command: etcd-monitor check prometheus http://localhost:9090
           run_on: the Prometheus host
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorLabelsReplaced.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # The old configuration stays in use until a restart, which then fails.
       - alert: EtcdMonitorConfigRejected
@@ -313,7 +313,7 @@ groups:
           resolved: 'etcd-monitor {{ $labels.instance }} had rejected its new configuration.'
           command: etcd-monitor check config /etc/etcd-monitor/etcd-monitor.yml
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorConfigRejected.md
+          runbook_url: ${runbook_url}
           dashboard_url: /d/etcd-monitor-cluster
 
       - alert: EtcdMonitorScrapeErrors
@@ -329,8 +329,8 @@ groups:
           resolved: 'The {{ $labels.collector }} collector in etcd-monitor was failing for etcd cluster {{ $labels.cluster }}.'
           command: journalctl -u etcd-monitor | grep 'collector failed' | tail -3
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # Without this, an exporter that is not allowed to log in would say nothing
       # about the quorum. A cluster that does not respond at all has its own alert.
@@ -344,15 +344,14 @@ groups:
         annotations:
           summary: 'It is unknown whether etcd cluster {{ $labels.cluster }} has a quorum ({{ $labels.reason }}).'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'}[2m]))"
-            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause}
             etcd-monitor cannot confirm a quorum in {{ $labels.cluster }}: {{ $labels.reason }}. If the
             cluster loses its quorum, EtcdQuorumLost will not fire.
           resolved: 'It was unknown whether etcd cluster {{ $labels.cluster }} had a quorum.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # If the quorum could be confirmed before, the cause is not an installation mistake. It may be
       # an outage, for which nothing else would page.
@@ -380,14 +379,13 @@ groups:
         annotations:
           summary: 'It is no longer known whether etcd cluster {{ $labels.cluster }} has a quorum.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_unknown'}[2m]))"
-            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause}
             Writes to {{ $labels.cluster }} may be failing without triggering EtcdQuorumLost.
           resolved: 'It was unknown whether etcd cluster {{ $labels.cluster }} had a quorum.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # Half of the alerts depend on the members' own metrics. Those of a member
       # that is down do not matter. Behind a load balancer a different member may
@@ -405,7 +403,7 @@ groups:
             The member's own metrics cannot be read: {{ $labels.reason }}. Alerts on its disk, requests, watchers,
             memory and file descriptors cannot fire.
           resolved: 'etcd-monitor was unable to read the metrics of {{ with $labels.member }}member {{ . }}{{ else }}a member{{ end }} of etcd cluster {{ $labels.cluster }}.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorScrapeErrors.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}

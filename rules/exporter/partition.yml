@@ -22,10 +22,10 @@ groups:
             One instance sees a quorum in {{ $labels.cluster }} and another does not. The network between their
             locations may be partitioned, in which case clients on the wrong side cannot write.
           resolved: 'Two etcd-monitor instances disagreed on whether etcd cluster {{ $labels.cluster }} had a quorum.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # Two leaders, each confirmed by a read, twice in a row. That excludes a
       # deposed leader, which still claims to lead for half a second. The metric's
@@ -53,15 +53,14 @@ groups:
             Split brain: etcd cluster {{ $labels.cluster }} {{ if printf "max(etcd_monitor_cluster_split_brain{cluster=%q,reason='leaders'}) == 0"
             $labels.cluster | query }}may still have more than one leader{{ else }}has several active leaders{{ end }}.
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='split_brain'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='split_brain'}[2m]))"
-            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause}
             As long as several members lead, the data in {{ $labels.cluster }} diverges with every write. Stop all writes to every
             part. The alert keeps firing until all members can be checked.
           resolved: 'etcd cluster {{ $labels.cluster }} had more than one leader.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # Tested in rules/tests/exporter_partition.yml.
       - alert: EtcdClusterIDMismatch
@@ -83,16 +82,15 @@ groups:
         annotations:
           summary: 'The endpoints of etcd cluster {{ $labels.cluster }} belong to {{ if $value }}{{ $value | humanize }} {{ end }}different clusters.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cluster_id_mismatch'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cluster_id_mismatch'}[2m]))"
-            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause}
             {{ if $value }}A member of {{ $labels.cluster }} was started as a new cluster, or the configuration mixes
             clusters. Clients may see different data{{ else }}Not all endpoints of {{ $labels.cluster }} can be checked right now.
             The alert keeps firing until recovery is confirmed{{ end }}.
           resolved: 'The endpoints of etcd cluster {{ $labels.cluster }} belonged to different clusters.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterIDMismatch.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # Two exporters that call different clusters by the same name, often "default".
       # Each one's outages page, but warnings and dashboards mix them up. A
@@ -112,10 +110,10 @@ groups:
             Several etcd-monitor instances use the name {{ $labels.cluster }} for {{ $value | humanize }} clusters with different
             IDs. Alerts and dashboards cannot tell them apart. Give each cluster a unique name.
           resolved: 'Different clusters were monitored as etcd cluster {{ $labels.cluster }}.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterIDMismatch.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # increase() extrapolates, heavily so if a series is short. This therefore takes the larger of
       # two counts that are never too high. The first is exact unless the exporter has restarted.
@@ -144,12 +142,11 @@ groups:
         annotations:
           summary: 'The leader of etcd cluster {{ $labels.cluster }} keeps changing.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='leader_flapping'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='leader_flapping'}[2m]))"
-            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause}
             A new raft term began at least {{ $value | printf "%.0f" }} times in {{ $labels.cluster }} within an hour, including any
             planned maintenance. Writes wait each time.
           resolved: 'The leader of etcd cluster {{ $labels.cluster }} changed too often.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaderFlapping.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}

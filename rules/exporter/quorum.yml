@@ -53,8 +53,7 @@ groups:
         annotations:
           summary: 'etcd cluster {{ $labels.cluster }} {{ if printf "resets(etcd_monitor_cluster_has_quorum{cluster=%q}[20m]) >= 4" $labels.cluster | query }}keeps losing{{ else }}has lost{{ end }} its quorum.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_lost'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_lost'}[2m]))"
-            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause}
             {{ if $value }}{{ $labels.cluster }} cannot be checked right now. The alert keeps firing until recovery is confirmed
             {{- else if printf "etcd_monitor_cluster_has_quorum{cluster=%q} == 0 and on (cluster) etcd_monitor:namesake_has_quorum == 0" $labels.cluster | query }}Several
             clusters have this name. Writes are failing in the one that {{ range printf "topk(1, etcd_monitor_cluster_has_quorum{cluster=%q} == 0)" $labels.cluster | query }}{{ .Labels.instance }}{{ end }} monitors
@@ -62,10 +61,10 @@ groups:
             writes to {{ $labels.cluster }} fail in each outage
             {{- else }}Writes to {{ $labels.cluster }} are failing{{ end }}. Do not remove members or use --force-new-cluster.
           resolved: 'etcd cluster {{ $labels.cluster }} had lost its quorum.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # A working exporter has a cluster_up series for every configured cluster, so a
       # cluster that is entirely gone shows as 0 rather than as missing data.
@@ -98,8 +97,7 @@ groups:
         annotations:
           summary: '{{ if printf "resets(etcd_monitor_cluster_up{cluster=%q}[20m]) >= 4" $labels.cluster | query }}etcd cluster {{ $labels.cluster }} keeps becoming unreachable{{ else }}No member of etcd cluster {{ $labels.cluster }} is responding{{ end }}.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cluster_unreachable'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cluster_unreachable'}[2m]))"
-            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause}
             {{ if $value }}{{ $labels.cluster }} cannot be checked right now. The alert keeps firing until recovery is confirmed
             {{- else if printf "etcd_monitor_cluster_up{cluster=%q} == 0 and on (cluster) etcd_monitor:namesake_up == 0" $labels.cluster | query }}Several
             clusters may have this name. etcd-monitor at {{ range printf "topk(1, etcd_monitor_cluster_up{cluster=%q} == 0)" $labels.cluster | query }}{{ .Labels.instance }}{{ end }} cannot reach its own
@@ -107,10 +105,10 @@ groups:
             for now, after repeated outages
             {{- else }}etcd-monitor cannot reach {{ $labels.cluster }}{{ end }}. Clients may or may not be affected.
           resolved: 'etcd cluster {{ $labels.cluster }} was unreachable.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterUnreachable.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # The counterpart for a cluster whose series is gone. After a cluster is
       # deliberately removed from the configuration, this resolves by itself within
@@ -131,10 +129,10 @@ groups:
             {{ $labels.cluster }} is no longer being monitored. It was removed from the
             configuration, or its exporter is gone. Alerts that need the exporter cannot fire for this cluster.
           resolved: 'etcd cluster {{ $labels.cluster }} was not monitored.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterNoLongerObserved.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # Clusters that cannot lose another member, or have fewer than min_available_nodes. Learners
       # do not count, and clusters of one or two members never tolerate a failure. The limit may
@@ -167,16 +165,15 @@ groups:
         annotations:
           summary: 'Too few voting members of etcd cluster {{ $labels.cluster }} are working.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='no_fault_tolerance'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='no_fault_tolerance'}[2m]))"
-            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause}
             {{ range printf "max by (cluster) (etcd_monitor_cluster_failure_tolerance{cluster=%q}) >= 0" $labels.cluster | query -}}
             {{ if value . }}Fewer members are up than min_available_nodes requires{{ else }}One more failure would
             cost the cluster its quorum{{ end }}. {{ end }}Do not restart or defragment a working member of {{ $labels.cluster }}.
           resolved: 'Too few voting members of etcd cluster {{ $labels.cluster }} were working.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNoFaultTolerance.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # Every election looks like this for one to three seconds. A member that the
       # exporter cannot reach is down, not partitioned: it does not have this
@@ -194,18 +191,14 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is cut off from its peers.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
-            {{ $labels.member }} in {{ $labels.cluster }} has no current leader, so its clients cannot write. {{ range printf
-            "max by (cluster) (etcd_monitor_cluster_failure_tolerance{cluster=%q})" $labels.cluster |
-            query -}} {{ if gt (value .) 0.0 }}The cluster would keep its quorum after one more failure
-            {{- else if eq (value .) 0.0 }}One more failure would cost the cluster its quorum {{- else }}The cluster has lost
-            its quorum. Do not remove members{{ end }} {{- else }}Check the quorum before you stop a member{{ end }}.
+            ${cause_of_member}
+            {{ $labels.member }} in {{ $labels.cluster }} has no current leader, so its clients cannot write.
+            ${tolerance}
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was cut off from its peers.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # This pages together with EtcdQuorumLost, to say that restarting members will not help.
       # Tested in rules/tests/exporter_partition.yml.
@@ -227,14 +220,13 @@ groups:
         annotations:
           summary: 'etcd cluster {{ $labels.cluster }} has no quorum, and {{ $labels.member }} seems cut off.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='network_partition',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause_of_member}
             Writes to {{ $labels.cluster }} are failing even though enough members are up. Do not restart or remove members yet.
           resolved: 'etcd cluster {{ $labels.cluster }} had no quorum, and members appeared to be cut off from their peers.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # Open connections keep working despite a wrong certificate or a new firewall rule. If two
       # exporters disagree, the one that can connect is right. The page is also held while any
@@ -259,16 +251,15 @@ groups:
         annotations:
           summary: 'New connections to etcd cluster {{ $labels.cluster }} are failing.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='clients_locked_out'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='clients_locked_out'}[2m]))"
-            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause}
             {{ if $value }}{{ $labels.cluster }} cannot be checked right now. The alert keeps firing until recovery is confirmed
             {{- else }}etcd-monitor cannot open new connections to {{ $labels.cluster }}, so clients may be
             unable to reconnect{{ end }}. Do not restart clients.
           resolved: 'New connections to etcd cluster {{ $labels.cluster }} were failing.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNewConnectionsFailing.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # One exporter is enough: it will lose sight of the member when it reconnects.
       - alert: EtcdNewConnectionsFailing
@@ -279,12 +270,11 @@ groups:
         annotations:
           summary: 'New connections to member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} are failing.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='connections_failing',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='connections_failing',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause_of_member}
             etcd-monitor cannot open new connections to {{ $labels.member }} in {{ $labels.cluster }}, so clients may be
             unable to reconnect.
           resolved: 'New connections to member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were failing.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNewConnectionsFailing.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}

@@ -12,14 +12,13 @@ groups:
         annotations:
           summary: 'Writes are queuing up on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }}.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='proposals_pending',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='proposals_pending',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause_of_member}
             At least {{ $value | printf "%.0f" }} writes are persistently pending on {{ $labels.member }} in {{ $labels.cluster }}.
           resolved: 'Writes were queuing up on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }}.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsPending.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # Whether proposals failed in the last two minutes, 1 or 0.
       - record: etcd_monitor:proposals_failing:ongoing
@@ -46,15 +45,14 @@ groups:
         annotations:
           summary: 'Writes through {{ $labels.member }} in etcd cluster {{ $labels.cluster }} are failing.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='proposals_failing',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='proposals_failing',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause_of_member}
             {{ $value | printf "%.0f" }} proposals through {{ $labels.member }} in {{ $labels.cluster }} failed within five
             minutes.
           resolved: 'Writes through member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were failing.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsFailing.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # Both values come from one response of one process, so they are consistent.
       # At a backlog of 5000, etcd itself rejects proposals.
@@ -69,15 +67,14 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} cannot apply writes fast enough.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='apply_lag',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='apply_lag',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause_of_member}
             {{ $labels.member }} in {{ $labels.cluster }} has a backlog of {{ $value | printf "%.0f" }} committed entries
             that it has not applied. At 5000, etcd will reject further proposals.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} did not apply writes fast enough.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdApplyLag.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # etcd counts a request as slow if it takes more than 100 ms, including the time that a read
       # waits for the leader. A read may wait for the one before it too, so where hardly any is faster
@@ -103,12 +100,11 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is slow to apply requests.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='slow_applies',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='slow_applies',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause_of_member}
             On {{ $labels.member }} in {{ $labels.cluster }}, {{ $value | printf "%.2f" }} requests per second are taking more than
             100ms. etcd also counts those that only waited, for example for the leader or the disk. The member's log shows them.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was slow to apply requests.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowApplies.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}

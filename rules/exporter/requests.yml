@@ -103,16 +103,15 @@ groups:
         annotations:
           summary: 'Requests to etcd cluster {{ $labels.cluster }} are failing.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'}[2m]))"
-            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause}
             {{ if $value }}In the last hour, {{ $value | printf "%.3g" | humanizePercentage }} of the requests to
             {{ $labels.cluster }} failed. The objective allows 0.1%{{ else }}{{ $labels.cluster }} cannot be measured right now.
             The alert keeps firing until recovery is confirmed{{ end }}.
           resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} were failing.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # The configured limit, independent of the objective.
       - record: etcd_monitor:grpc_errors_high
@@ -138,16 +137,15 @@ groups:
         annotations:
           summary: 'Too many requests to etcd cluster {{ $labels.cluster }} are failing.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='grpc_error_budget_burn'}[2m]))"
-            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause}
             In the last five minutes, {{ $value | printf "%.3g" | humanizePercentage }} of the requests to
             {{ $labels.cluster }} failed{{ range printf "etcd_monitor:threshold{cluster=%q,name=\"max_error_ratio\"}"
             $labels.cluster | query }}; the limit is {{ .Value | humanizePercentage }}{{ end }}.
           resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} were failing.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # 5 % of the error budget in six hours, or 10 % in a day.
       - record: etcd_monitor:grpc_errors:slow_burn
@@ -174,7 +172,7 @@ groups:
             In recent hours, {{ $value | printf "%.3g" | humanizePercentage }} of the requests to {{ $labels.cluster }}
             failed. The objective allows 0.1%.
           resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} failed over several hours.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorsSlowBurn.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}

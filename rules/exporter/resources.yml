@@ -20,8 +20,8 @@ groups:
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was running out of file descriptors.'
           command: etcd-monitor render runbook EtcdFileDescriptorsNearLimit
           run_on: the exporter's host
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdFileDescriptorsNearLimit.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # Silent unless --threshold.memory-bytes is set.
       - alert: EtcdMemoryHigh
@@ -36,10 +36,10 @@ groups:
             {{ $labels.member }} in {{ $labels.cluster }} is using {{ $value | humanize1024 }}B of memory, above the
             configured limit. This includes the database, which is memory-mapped.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was using too much memory.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemoryHigh.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # GOMAXPROCS is only an upper bound for a container's limit, so the text gives cores and no share.
       # Silent for builds of etcd that do not report it.
@@ -53,15 +53,14 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} is short of CPU.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cpu_high',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cpu_high',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause_of_member}
             {{ $labels.member }} in {{ $labels.cluster }} is using {{ $value | printf "%.3g" | humanize }} cores, nearly all
             that it can. Heartbeats may be late, and the cluster may lose its leader.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was short of CPU.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCPUHigh.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       - alert: EtcdSlowWatchers
         expr: max by (cluster, member) (min_over_time(etcd_monitor_member_slow_watchers[10m])) > 0
@@ -70,15 +69,14 @@ groups:
         annotations:
           summary: 'Watchers on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} cannot keep up.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='slow_watchers',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='slow_watchers',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause_of_member}
             At least {{ $value | printf "%.0f" }} watchers on {{ $labels.member }} in {{ $labels.cluster }} are persistently
             behind. Their clients are acting on stale data, and the member is holding the pending events in memory.
           resolved: 'Watchers on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} were not keeping up.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowWatchers.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # There must be many watchers, and twice as many as a day ago: a cluster that is
       # simply large does not have a leak.
@@ -99,10 +97,10 @@ groups:
             {{ $labels.member }} in {{ $labels.cluster }} has {{ $value | printf "%.0f" }} watchers, more than twice as many
             as a day ago. Either a client is leaking watchers, or there are many new clients.
           resolved: 'Member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} had many more watchers than a day before.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWatcherExplosion.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # A slow leak is looked for in the total, because watchers move between members.
       - record: etcd_monitor:cluster_watchers
@@ -157,10 +155,10 @@ groups:
             {{ $labels.cluster }} reached {{ $value | printf "%.0f" }} watchers after days of steady growth. Either a client is
             leaking watchers, or new clients keep arriving. Each watcher uses memory.
           resolved: 'The number of watchers in etcd cluster {{ $labels.cluster }} was growing steadily.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWatcherExplosion.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # If etcd refuses to list the leases, those granted minus those revoked since a member
       # started are a lower bound.
@@ -182,7 +180,7 @@ groups:
             {{ $labels.cluster }} has at least {{ $value | printf "%.0f" }} leases. The leader has to renew and checkpoint
             every one of them, and a new leader has to take them all over.
           resolved: 'Leases were piling up in etcd cluster {{ $labels.cluster }}.'
-          command: etcd-monitor ctl --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}' lease list | head -1
+          command: etcd-monitor ctl ${cluster_flags} lease list | head -1
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaseExplosion.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}

@@ -42,15 +42,14 @@ groups:
         annotations:
           summary: 'The database on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is close to its quota.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause_of_member}
             {{ $labels.member }} is at {{ $value | printf "%.3g" | humanizePercentage }} of its quota. At 100%,
             {{ $labels.cluster }} will reject writes.
           resolved: 'The database on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was close to its quota.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # The ratio if it is above the critical limit, 0 if it is not, and absent if that is unknown.
       - record: etcd_monitor:db_quota_ratio:critical
@@ -84,16 +83,15 @@ groups:
         annotations:
           summary: 'The database on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} has almost reached its quota.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_near_quota',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause_of_member}
             {{ if $value }}{{ $labels.member }} is at {{ $value | printf "%.3g" | humanizePercentage }} of its quota. At
             100%, {{ $labels.cluster }} will reject writes{{ else }}{{ $labels.member }} in {{ $labels.cluster }} cannot be
             measured right now. The alert keeps firing until recovery is confirmed{{ end }}.
           resolved: 'The database on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} had almost reached its quota.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # A limit in bytes, independent of the quota.
       - alert: EtcdDatabaseNearQuota
@@ -105,16 +103,15 @@ groups:
         annotations:
           summary: 'The database on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is larger than the configured limit.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='database_too_large',member=%q} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='database_too_large',member=%q}[2m]))"
-            $labels.cluster $labels.member $labels.cluster $labels.member | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause_of_member}
             The database on {{ $labels.member }} in {{ $labels.cluster }} is {{ $value | humanize1024 }}B, above the
             configured limit. etcd recommends at most 8 GiB: the larger the database, the longer startups, snapshots and
             defragmentations take.
           resolved: 'The database on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was larger than the configured limit.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # A single resource takes up half of the space that may be used before
       # EtcdDatabaseNearQuota fires. The data is from the last census that a backup job
@@ -133,10 +130,10 @@ groups:
             In the last backup of {{ $labels.cluster }}, {{ $labels.resource }} and its old revisions took
             up {{ $value | printf "%.3g" | humanizePercentage }} of the database quota.
           resolved: 'Much of the database of etcd cluster {{ $labels.cluster }} was taken up by {{ $labels.resource }}.'
-          command: etcd-monitor ctl census --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: etcd-monitor ctl census ${cluster_flags}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseResourceLarge.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # The minimum applies to the space that a defragmentation would free, not to
       # the space in use: a large, nearly empty file is exactly the case that
@@ -154,10 +151,10 @@ groups:
             Defragmenting {{ $labels.member }} in {{ $labels.cluster }} would free {{ $value | humanize1024 }}B, which
             counts towards the quota until then.
           resolved: 'Much of the database on member {{ $labels.member }} of etcd cluster {{ $labels.cluster }} was free space.'
-          command: etcd-monitor ctl defrag --dry-run --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: etcd-monitor ctl defrag --dry-run ${cluster_flags}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # Only for clusters that have been compacted before. Some are never compacted
       # on purpose; for those, the alerts on the size are enough.
@@ -171,12 +168,11 @@ groups:
         annotations:
           summary: 'etcd cluster {{ $labels.cluster }} is no longer being compacted.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='compaction_stalled'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='compaction_stalled'}[2m]))"
-            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause}
             {{ $labels.cluster }} added {{ $value | printf "%.0f" }} revisions within two hours, and none were compacted.
             Compaction worked before, so whatever ran it has stopped or runs rarely. Old revisions take up space until it runs.
           resolved: 'etcd cluster {{ $labels.cluster }} was not being compacted.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCompactionStalled.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}

@@ -39,12 +39,11 @@ groups:
         annotations:
           summary: 'Writes to etcd cluster {{ $labels.cluster }} are slow.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='writes_slow'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='writes_slow'}[2m]))"
-            $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}}
+            ${cause}
             On the slowest member of {{ $labels.cluster }}, {{ $value | printf "%.3g" | humanizePercentage }} of recent writes or
             transactions took more than a second.
           resolved: 'Writes to etcd cluster {{ $labels.cluster }} were slow.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+          command: ${diagnose}
           run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWritesSlow.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}

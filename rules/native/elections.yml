@@ -61,8 +61,8 @@ groups:
           resolved: 'The leader of etcd cluster {{ $labels.cluster }} changed too often.'
           command: journalctl -u etcd --since=-1h | etcd-monitor explain
           run_on: any etcd host in {{ $labels.cluster }}, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaderFlapping.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${native_dashboard}
 
       # The members' restarts in two hours. One hour may begin in the middle of a rolling restart.
       - record: etcd_server:restarts:count2h
@@ -99,8 +99,8 @@ groups:
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} restarted repeatedly.'
           command: journalctl -u etcd --since=-2h | etcd-monitor explain
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberRestarting.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${native_dashboard}
 
       # A lower bound on how many more voting members may fail: a member that is not scraped
       # counts as a failed voter. That is good enough for the annotations of alerts, but not

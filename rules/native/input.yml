@@ -73,8 +73,8 @@ groups:
           resolved: 'The alerts for etcd cluster {{ $labels.cluster }} were missing the {{ $labels.missing }} metric.'
           command: etcd-monitor check prometheus http://localhost:9090
           run_on: the Prometheus host
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMetricsMissing.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${native_dashboard}
 
       # A target that has never been up can be recognised as etcd only by its job name. Jobs
       # whose working targets are other programs are excluded, and so are faults that another
@@ -99,8 +99,8 @@ groups:
           resolved: 'Prometheus had never reached the target {{ $labels.instance }} of etcd cluster {{ $labels.cluster }}.'
           command: etcd-monitor check prometheus http://localhost:9090
           run_on: the Prometheus host
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerTargetNeverUp.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${native_dashboard}
 
       # Many sites load these rules without scraping etcd, so the last condition is false as bundled.
       # Rendering with prometheus.etcd_selector makes it true, and adds that selector to `up`.
@@ -122,5 +122,5 @@ groups:
           resolved: 'Prometheus had no targets for etcd cluster {{ $labels.cluster }}.'
           command: etcd-monitor check prometheus http://localhost:9090
           run_on: the Prometheus host
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerTargetNeverUp.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${native_dashboard}

@@ -38,8 +38,8 @@ groups:
           resolved: 'Disk syncs on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${native_dashboard}
 
       # Members whose disk is so slow that too few syncs complete to calculate a percentile.
       - record: etcd_server:wal_fsync_stuck
@@ -119,8 +119,8 @@ groups:
           resolved: 'Disk syncs on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow enough to make writes fail.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWALFsyncSlow.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${native_dashboard}
 
       # The most recent of the last five minutes in which the longest sync was in a bucket above
       # 1.024 s. Unlike increase(), the difference sees each sync once, at any scrape interval.
@@ -166,8 +166,8 @@ groups:
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} stalled repeatedly.'
           command: journalctl -u etcd --since=-1h | etcd-monitor explain
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberStalling.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${native_dashboard}
 
       # Calculated like that of the fsyncs.
       - record: etcd_server:backend_commit_seconds:p99_floor
@@ -202,8 +202,8 @@ groups:
           resolved: 'Database commits on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow.'
           command: journalctl -u etcd --since=-30min | etcd-monitor explain
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBackendCommitSlow.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${native_dashboard}
 
       # The heartbeat interval is 0.1 s. Each peer is probed even without traffic, so no minimum
       # rate is needed. Half of the samples include setting up a connection, with DNS and TLS, so
@@ -232,8 +232,8 @@ groups:
           resolved: 'The network from member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} to its peer {{ $labels.peer }} was slow.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdPeerRoundTripSlow.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${native_dashboard}
 
       # Only the leader sends heartbeats. If they are late, it is overloaded. Here and
       # for slow reads, `for` has an extra minute: the burst of one election may span
@@ -266,8 +266,8 @@ groups:
           resolved: 'Leader {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was sending heartbeats too late.'
           command: journalctl -u etcd --since=-30min | etcd-monitor explain
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerHeartbeatSendFailures.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${native_dashboard}
 
       # The round trip to each connected peer. A peer that is down keeps its last average, and a
       # removed one gives NaN.
@@ -329,8 +329,8 @@ groups:
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was slow to apply requests.'
           command: journalctl -u etcd --since=-15min | etcd-monitor explain
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowApplies.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${native_dashboard}
 
       # Each election causes a burst of slow reads. In a rolling restart, these bursts could
       # together outlast `for`. etcd asks again after half a second, which two long round trips
@@ -365,5 +365,5 @@ groups:
           resolved: 'Linearizable reads through member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were slow.'
           command: journalctl -u etcd --since=-30min | etcd-monitor explain
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerSlowReadIndex.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${native_dashboard}

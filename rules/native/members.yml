@@ -113,8 +113,8 @@ groups:
           resolved: 'etcd cluster {{ $labels.cluster }} had lost its quorum.'
           command: etcd-monitor diagnose
           run_on: any etcd host in {{ $labels.cluster }}, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${native_dashboard}
 
       # Clusters whose targets were removed on purpose.
       - record: etcd_server:cluster_retired
@@ -181,8 +181,8 @@ groups:
           resolved: 'etcd cluster {{ $labels.cluster }} was unreachable.'
           command: etcd-monitor diagnose
           run_on: any etcd host in {{ $labels.cluster }}, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterUnreachable.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${native_dashboard}
 
       # The cluster works, but one member is cut off from it. If no member has a
       # leader, EtcdServerQuorumLost fires instead.
@@ -208,8 +208,8 @@ groups:
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was cut off from its peers.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdNetworkPartition.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${native_dashboard}
 
       # A reboot takes about three minutes. A member that is back at a new address, or that an
       # exporter knows to be removed, is not down, even if discovery still lists its old address.
@@ -233,8 +233,8 @@ groups:
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was down.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${native_dashboard}
 
       # A peer without a target was dropped by discovery, or was added and never started.
       - alert: EtcdServerMemberMissing
@@ -256,8 +256,8 @@ groups:
           resolved: 'Member {{ $labels.server_id }} of etcd cluster {{ $labels.cluster }} was not being scraped.'
           command: etcd-monitor ctl --local member list -w table
           run_on: any etcd host in {{ $labels.cluster }}, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberDown.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${native_dashboard}
 
       # Two leaders belong to the same cluster if some member has both as peers, or is one of them
       # and has the other as a peer. A deposed leader still claims to lead for up to three seconds,
@@ -309,8 +309,8 @@ groups:
           resolved: 'etcd cluster {{ $labels.cluster }} had more than one leader.'
           command: etcd-monitor diagnose
           run_on: each etcd host in {{ $labels.cluster }}, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${native_dashboard}
 
       # Leaders that are not peers of each other: most likely two clusters that are
       # scraped under one name. That is no reason to page anyone, but their
@@ -335,8 +335,8 @@ groups:
           resolved: 'Several leaders were being scraped as etcd cluster {{ $labels.cluster }}.'
           command: etcd-monitor diagnose
           run_on: each etcd host in {{ $labels.cluster }}, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${native_dashboard}
 
       # Clusters in which a member is down, cut off or missing, or was in the last five minutes. The
       # job name is copied to `cluster` only for the join with ALERTS, and is removed afterwards.
@@ -373,8 +373,8 @@ groups:
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} was a learner for too long.'
           command: etcd-monitor ctl --local endpoint status --cluster -w table
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLearnerStuck.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${native_dashboard}
 
       # An upgrade should be finished within a day. Programs that only link etcd's packages
       # export a version too, but no ID.
@@ -393,8 +393,8 @@ groups:
           resolved: 'The members of etcd cluster {{ $labels.cluster }} were running different versions.'
           command: etcd-monitor ctl --local endpoint status --cluster -w table
           run_on: any etcd host in {{ $labels.cluster }}, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdVersionSkew.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${native_dashboard}
 
   - name: etcd-native-reachability
     rules:

@@ -21,8 +21,8 @@ groups:
           resolved: 'Writes were queuing up on member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }}.'
           command: etcd-monitor diagnose
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsPending.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${native_dashboard}
 
       # Whether proposals failed in the last two minutes, 1 or 0.
       - record: etcd_server:proposals_failing:ongoing
@@ -57,8 +57,8 @@ groups:
           resolved: 'Writes through member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} were failing.'
           command: journalctl -u etcd --since=-15min | etcd-monitor explain
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProposalsFailing.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${native_dashboard}
 
       # The limit is a fifth of the backlog of 5000 at which etcd rejects writes. Both
       # values come from one scrape of one process, so they are consistent. During a
@@ -79,8 +79,8 @@ groups:
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} did not apply writes fast enough.'
           command: journalctl -u etcd --since=-15min | etcd-monitor explain
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdApplyLag.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${native_dashboard}
 
       # The series appears with the first failure, so increase() sees only the
       # second. A snapshot that is sent at the second attempt therefore fires
@@ -100,5 +100,5 @@ groups:
           resolved: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} failed to send a snapshot to {{ $labels.peer }}.'
           command: journalctl -u etcd | grep -E 'snapshot' | tail -20
           run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerSnapshotSendFailing.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${native_dashboard}

@@ -88,8 +88,8 @@ groups:
           resolved: '{{ $labels.method }} requests to etcd cluster {{ $labels.cluster }} were slow.'
           command: etcd-monitor diagnose
           run_on: any etcd host in {{ $labels.cluster }}, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdProbeLatencyHigh.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${native_dashboard}
 
       - record: etcd_server:grpc_requests:rate5m
         expr: >-
@@ -187,8 +187,8 @@ groups:
           resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} were failing.'
           command: etcd-monitor diagnose
           run_on: any etcd host in {{ $labels.cluster }}, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${native_dashboard}
 
       # 5 % of the error budget in six hours, or 10 % in a day, if requests have been recorded for
       # that long.
@@ -229,5 +229,5 @@ groups:
           resolved: 'Too many requests to etcd cluster {{ $labels.cluster }} failed over several hours.'
           command: etcd-monitor diagnose
           run_on: any etcd host in {{ $labels.cluster }}, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorsSlowBurn.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${native_dashboard}

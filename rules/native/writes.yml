@@ -63,5 +63,5 @@ groups:
           resolved: 'Writes to etcd cluster {{ $labels.cluster }} were slow.'
           command: etcd-monitor diagnose
           run_on: any etcd host in {{ $labels.cluster }}, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdWritesSlow.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+          runbook_url: ${runbook_url}
+          dashboard_url: ${native_dashboard}

@@ -1,6 +1,6 @@
 # Error budgets that burn for hours.
-rule_files: [../exporter/thresholds.yml, ../exporter/namesakes.yml, ../exporter/quorum.yml, ../exporter/alarms.yml, ../exporter/revision.yml, ../exporter/space.yml, ../exporter/growth.yml, ../exporter/restarts.yml, ../exporter/latency.yml, ../exporter/disk.yml, ../exporter/requests.yml, ../exporter/monitoring.yml, ../exporter/input.yml]
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-restarts, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-requests, etcd-monitor-itself, etcd-monitor-input]
+rule_files: [../etcd-monitor.rules.yml]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
 evaluation_interval: 5m
 
 tests:

@@ -1,6 +1,6 @@
 # Figures and consequences that the texts look up.
-rule_files: [../exporter/namesakes.yml, ../exporter/quorum.yml, ../exporter/members.yml, ../exporter/alarms.yml, ../exporter/monitoring.yml, ../exporter/input.yml]
-group_eval_order: [etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-itself, etcd-monitor-input]
+rule_files: [../etcd-monitor.rules.yml]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
 evaluation_interval: 1m
 
 tests:

@@ -1,6 +1,6 @@
 # Members that are down, unstarted, learners, behind, or of another version.
-rule_files: [../exporter/members.yml]
-group_eval_order: [etcd-monitor-members]
+rule_files: [../etcd-monitor.rules.yml]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
 evaluation_interval: 15s
 
 tests:

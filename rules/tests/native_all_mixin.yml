@@ -1,6 +1,6 @@
 # Mistakes of other rule bundles, with one test each.
 # '1x3' is 1 1 1 1.
-rule_files: [../native/members.yml, ../native/namesakes.yml, ../native/removals.yml, ../native/elections.yml, ../native/latency.yml, ../native/requests.yml, ../native/writes.yml, ../native/raft.yml, ../native/space.yml, ../native/growth.yml, ../native/resources.yml, ../native/revision.yml, ../native/input.yml, ../native/causes.yml, ../native/returns.yml]
+rule_files: [../etcd-native.rules.yml]
 group_eval_order: [etcd-native-members, etcd-native-reachability, etcd-native-namesakes, etcd-native-removals, etcd-native-elections, etcd-native-latency, etcd-native-requests, etcd-native-writes, etcd-native-raft, etcd-native-database, etcd-native-growth, etcd-native-resources, etcd-native-revision, etcd-native-input, etcd-native-causes, etcd-native-returns]
 evaluation_interval: 1m
 

@@ -1,6 +1,6 @@
 # Native pages also end when an exporter shows that their subject was removed.
-rule_files: [../exporter/namesakes.yml, ../exporter/monitoring.yml, ../exporter/endpoints.yml, ../exporter/input.yml, ../native/members.yml, ../native/namesakes.yml, ../native/removals.yml, ../native/elections.yml, ../native/space.yml]
-group_eval_order: [etcd-monitor-namesakes, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-input, etcd-native-members, etcd-native-reachability, etcd-native-namesakes, etcd-native-removals, etcd-native-elections, etcd-native-database]
+rule_files: [../etcd-monitor.rules.yml, ../etcd-native.rules.yml]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns, etcd-native-members, etcd-native-reachability, etcd-native-namesakes, etcd-native-removals, etcd-native-elections, etcd-native-latency, etcd-native-requests, etcd-native-writes, etcd-native-raft, etcd-native-database, etcd-native-growth, etcd-native-resources, etcd-native-revision, etcd-native-input, etcd-native-causes, etcd-native-returns]
 evaluation_interval: 1m
 
 tests:

@@ -1,6 +1,6 @@
 # For how long a fault mutes its consequences.
-rule_files: [../native/members.yml, ../native/namesakes.yml, ../native/removals.yml, ../native/elections.yml, ../native/latency.yml, ../native/requests.yml, ../native/writes.yml, ../native/raft.yml, ../native/space.yml, ../native/growth.yml, ../native/resources.yml, ../native/revision.yml, ../native/causes.yml]
-group_eval_order: [etcd-native-members, etcd-native-reachability, etcd-native-namesakes, etcd-native-removals, etcd-native-elections, etcd-native-latency, etcd-native-requests, etcd-native-writes, etcd-native-raft, etcd-native-database, etcd-native-growth, etcd-native-resources, etcd-native-revision, etcd-native-causes]
+rule_files: [../etcd-native.rules.yml]
+group_eval_order: [etcd-native-members, etcd-native-reachability, etcd-native-namesakes, etcd-native-removals, etcd-native-elections, etcd-native-latency, etcd-native-requests, etcd-native-writes, etcd-native-raft, etcd-native-database, etcd-native-growth, etcd-native-resources, etcd-native-revision, etcd-native-input, etcd-native-causes, etcd-native-returns]
 evaluation_interval: 1m
 
 tests:

@@ -1,6 +1,6 @@
 # Stalls of seconds.
-rule_files: [../native/latency.yml]
-group_eval_order: [etcd-native-latency]
+rule_files: [../etcd-native.rules.yml]
+group_eval_order: [etcd-native-members, etcd-native-reachability, etcd-native-namesakes, etcd-native-removals, etcd-native-elections, etcd-native-latency, etcd-native-requests, etcd-native-writes, etcd-native-raft, etcd-native-database, etcd-native-growth, etcd-native-resources, etcd-native-revision, etcd-native-input, etcd-native-causes, etcd-native-returns]
 evaluation_interval: 30s
 
 tests:

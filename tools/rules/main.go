@@ -1,5 +1,5 @@
-// Command rules generates the bundled rule files by concatenating their per-topic source files. It must be
-// run from the root of the repository.
+// Command rules generates the bundled rule files. It concatenates their per-topic source files, and expands the
+// phrases that these share. It must be run from the root of the repository.
 package main
 
 import (
@@ -16,7 +16,10 @@ var sourceDirs = map[string]string{
 	"etcd-native.rules.yml":  "native",
 }
 
-const groupsKey = "groups:\n"
+const (
+	groupsKey   = "groups:\n"
+	phrasesFile = "phrases.yml" // beside the source directories
+)
 
 func main() {
 	if err := generate("rules"); err != nil {
@@ -47,6 +50,11 @@ func assemble(dir string) (string, error) {
 		return "", err
 	}
 
+	shared, err := readPhrases(filepath.Join(filepath.Dir(dir), phrasesFile))
+	if err != nil {
+		return "", err
+	}
+
 	var all []string
 	for _, name := range subjects {
 		path := filepath.Join(dir, name)
@@ -55,7 +63,12 @@ func assemble(dir string) (string, error) {
 			return "", err
 		}
 
-		groups, ok := strings.CutPrefix(string(text), groupsKey)
+		expanded, err := shared.expandFile(path, string(text))
+		if err != nil {
+			return "", err
+		}
+
+		groups, ok := strings.CutPrefix(expanded, groupsKey)
 		if !ok {
 			return "", fmt.Errorf("%s:1: the first line must be %q", path, groupsKey)
 		}

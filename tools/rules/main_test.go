@@ -30,14 +30,21 @@ func TestAssembleRejectsUnlistedOrInvalidSources(t *testing.T) {
 		"does not list quorum.yml":     {listed: "", subject: groupsKey},
 		"space.yml":                    {listed: "quorum.yml space.yml", subject: groupsKey},
 		"quorum.yml:1: the first line": {listed: "quorum.yml", subject: "rules:\n"},
+		"quorum.yml:2: ${typo} has":    {listed: "quorum.yml", subject: groupsKey + "${typo}"},
+		"quorum.yml:2: ${loop} refers": {listed: "quorum.yml", subject: groupsKey + "${loop}"},
+		"quorum.yml:3: ${runbook} has": {listed: "quorum.yml", subject: groupsKey + "  - alert: EtcdWithoutRunbook\n${runbook}"},
 	} {
 		dir := t.TempDir()
-		files := fstest.MapFS{"index.txt": {Data: []byte("# Rules.\n\n" + c.listed)}, "quorum.yml": {Data: []byte(c.subject)}}
+		files := fstest.MapFS{
+			phrasesFile:      {Data: []byte("loop: ${loop}")},
+			"set/index.txt":  {Data: []byte("# Rules.\n\n" + c.listed)},
+			"set/quorum.yml": {Data: []byte(c.subject)},
+		}
 		if err := os.CopyFS(dir, files); err != nil {
 			t.Fatal(err)
 		}
 
-		if _, err := assemble(dir); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := assemble(filepath.Join(dir, "set")); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want an error with %q", err, want)
 		}
 	}

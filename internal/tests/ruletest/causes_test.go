@@ -40,7 +40,7 @@ func causeQuery(r rule) string {
 		`{{ .Labels.cause }} {{ end -}} `, series, values)
 }
 
-// Rule files cannot share a template, so this keeps the copies equal.
+// The phrase must select the cause by the labels that the exporter gives it.
 func TestAlertDescriptionsBeginWithTheCause(t *testing.T) {
 	unused := check.ExplainedKinds()
 	for _, r := range rulesOf(t, exporterRules) {

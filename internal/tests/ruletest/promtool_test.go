@@ -53,14 +53,14 @@ func unitTests(t *testing.T, pattern string) []string {
 	return files
 }
 
-// TestRulesPassPromtoolUnitTests runs each file unchanged, as users do.
 func TestRulesPassPromtoolUnitTests(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
+	rules := bundled(t)
 	for _, file := range unitTests(t, "*.yml") {
 		t.Run(filepath.Base(file), func(t *testing.T) {
 			t.Parallel()
-			promtool(t, "test", "rules", file)
+			promtool(t, append([]string{"test", "rules"}, withRules(t, rules, filepath.Base(file), read(t, file))...)...)
 		})
 	}
 }
@@ -84,7 +84,7 @@ const nextTest = "\n  - name:"
 func withRules(t *testing.T, rules map[string][]rule, name, tests string) []string {
 	t.Helper()
 	dir := t.TempDir()
-	head, rest, ok := strings.Cut(withWholeFiles(tests), nextTest)
+	head, rest, ok := strings.Cut(tests, nextTest)
 	if !ok {
 		t.Fatalf("%s: there is no test", name)
 	}
