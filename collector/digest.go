@@ -1,6 +1,7 @@
 package collector
 
 import (
+	"cmp"
 	"strings"
 
 	dto "github.com/prometheus/client_model/go"
@@ -58,18 +59,21 @@ var digestFamilies = []*family{
 		"The member does not respond until defragmentation finishes.", "cluster", "member"),
 	gauge("etcd_monitor_member_start_time_seconds", "When the member's process started, as Unix time. It shifts when the host's clock is adjusted.", "cluster", "member"),
 	gauge("etcd_monitor_member_gomaxprocs", "The most CPUs that the member's Go runtime may use (GOMAXPROCS). A container's limit may be lower. Recent builds of etcd only.", "cluster", "member"),
-	requestDuration, requestP50, requestP95, requestP99,
-	fsyncFloor, commitFloor, digestTime, digestTruncated, digestError,
+	unaryRequests, unaryErrors, requestDuration, requestP50, requestP95, requestP99,
+	fsyncFloor, commitFloor, roundTripFloor, digestTime, digestTruncated, digestError,
 }
 
 var (
 	fsyncFloor = gauge("etcd_monitor_member_wal_fsync_p99_floor_seconds",
-		"Lower bound of the 99th percentile WAL fsync duration over the last 5 to 10 minutes, "+
-			"calculated from the histogram's sum and buckets. Absent if there were no fsyncs.",
+		"Lower bound of the 99th percentile WAL fsync duration over the last 4 to 5 minutes, "+
+			"calculated from the histogram's sum and buckets. Absent with fewer than one fsync in 10 seconds.",
 		"cluster", "member")
 	commitFloor = gauge("etcd_monitor_member_backend_commit_p99_floor_seconds",
-		"Lower bound of the 99th percentile database commit duration, calculated in the same way as for WAL fsyncs. "+
-			"Absent if there were no commits.", "cluster", "member")
+		"Lower bound of the 99th percentile database commit duration, calculated in the same way as for WAL fsyncs.",
+		"cluster", "member")
+	roundTripFloor = gauge("etcd_monitor_member_peer_round_trip_p25_floor_seconds",
+		"Lower bound of the bucket that holds the lower quartile of the round trips to a peer over the last 4 to 5 minutes.",
+		"cluster", "member", "peer")
 	digestTime = gauge("etcd_monitor_member_digest_timestamp_seconds",
 		"When the member's own metrics were last read, as Unix time.", "cluster", "member")
 	digestTruncated = gauge("etcd_monitor_member_digest_truncated",
@@ -89,13 +93,13 @@ var digestByName = func() map[string]*family {
 }()
 
 func collectDigest(s *sink, view *fleet.View) {
-	collectSyncFloors(s, view)
 	collectRequestPercentiles(s, view)
 
 	peers := map[string]string{}
 	for m := range view.Verdict.EachMember {
 		peers[m.ID.String()] = m.Label
 	}
+	collectFloors(s, view, peers)
 
 	for i := range view.Digests {
 		d := &view.Digests[i]
@@ -108,6 +112,7 @@ func collectDigest(s *sink, view *fleet.View) {
 
 		s.add(digestTime, unixSeconds(d.At), d.Member)
 		s.add(digestTruncated, boolToFloat(d.Truncated), d.Member)
+		collectUnaryRequests(s, d)
 		for _, v := range d.Values {
 			if f := digestByName[v.Name]; f != nil {
 				s.add(f, v.Value, append([]string{d.Member}, v.Labels...)...)
@@ -135,10 +140,15 @@ func collectDigest(s *sink, view *fleet.View) {
 	}
 }
 
-func collectSyncFloors(s *sink, view *fleet.View) {
+// collectFloors takes the labels of the members by their IDs.
+func collectFloors(s *sink, view *fleet.View, peers map[string]string) {
 	for m := range view.Verdict.EachMember {
-		addOptionalNumber(s, fsyncFloor, view.Disks[m.ID].WALFsyncFloor, m.Label)
-		addOptionalNumber(s, commitFloor, view.Disks[m.ID].BackendCommitFloor, m.Label)
+		floors := view.Usage[m.ID].Floors
+		addOptionalNumber(s, fsyncFloor, floors.WALFsync, m.Label)
+		addOptionalNumber(s, commitFloor, floors.BackendCommit, m.Label)
+		for id, floor := range floors.RoundTrips {
+			s.add(roundTripFloor, floor, m.Label, cmp.Or(peers[id], id))
+		}
 	}
 }
 

@@ -52,7 +52,7 @@ type Options struct {
 type Exporter struct {
 	collectors   []collectorSpec
 	site         promql.Site
-	vantage      vantage
+	group        string // see [Options.Group]
 	probes       *Probes
 	selfRegistry *prometheus.Registry
 	log          *slog.Logger
@@ -75,7 +75,7 @@ func New(o Options) (*Exporter, error) {
 
 	e := &Exporter{
 		collectors: enabled, site: o.Site, probes: o.Probes, selfRegistry: prometheus.NewRegistry(), log: o.Logger,
-		vantage: vantage{group: o.Group, host: thisHost()},
+		group: o.Group,
 		reloadOK: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: reloadSuccessful.name, Help: reloadSuccessful.help,
 		}),
@@ -137,7 +137,7 @@ func (e *Exporter) gatherClusters(views []fleet.View) []*dto.MetricFamily {
 // collectCluster runs the enabled collectors for one cluster and adds their series to the sink.
 func (e *Exporter) collectCluster(s *sink, v *fleet.View) {
 	s.cluster = newClusterLabels(e.site, v.Verdict.Cluster, v.Labels)
-	s.proseEnabled, s.probes, s.vantage = e.isEnabled(proseCollectorName), e.probes, e.vantage
+	s.proseEnabled, s.probes, s.group = e.isEnabled(proseCollectorName), e.probes, e.group
 	for _, c := range e.collectors {
 		if c.name == probesCollectorName && !e.probesEnabled.Load() {
 			continue

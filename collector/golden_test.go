@@ -59,10 +59,10 @@ func (v view) found(ok bool, labels map[string]string) view {
 func someProbes() *Probes {
 	p := NewProbes()
 	for _, took := range []time.Duration{time.Millisecond, 2 * time.Millisecond, 30 * time.Millisecond, 400 * time.Millisecond} {
-		p.Record("prod", "m1", "read_linearizable", took, "")
+		p.Record("prod", "m1", "read_linearizable", took, probeLimit, "")
 	}
-	p.Record("prod", "m2", "read_serializable", 300*time.Microsecond, "")
-	p.Record("prod", "m2", "read_serializable", 0, cluster.ReasonUnreachable)
+	p.Record("prod", "m2", "read_serializable", 300*time.Microsecond, probeLimit, "")
+	p.Record("prod", "m2", "read_serializable", 0, probeLimit, cluster.ReasonUnreachable)
 	return p
 }
 

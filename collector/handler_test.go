@@ -83,7 +83,7 @@ func TestHandlerPassesScrapeDeadlineToSource(t *testing.T) {
 // other clusters and without the exporter's own metrics.
 func TestTargetHandlerServesOnlyOneCluster(t *testing.T) {
 	sc := scenarios()[0]
-	sc.probes.Record("other", "m1", "write", time.Millisecond, "")
+	sc.probes.Record("other", "m1", "write", time.Millisecond, probeLimit, "")
 	sc.views[0].LabelNames = []string{"env"}
 	h := sc.exporter(t).Handler(HandlerOptions{
 		Source: func(context.Context) []fleet.View { return sc.views }, Target: "prod",

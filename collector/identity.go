@@ -3,102 +3,57 @@ package collector
 import (
 	"crypto/sha256"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
-	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
 
-// Names need not be unique, so a name cannot tell the rules whose good news may cancel an exporter's page.
+// Neither names nor cluster IDs are unique, so the rules must be told whose good news may cancel an exporter's page.
 var clusterIdentity = gauge("etcd_monitor_cluster_identity",
-	"Which etcd cluster this is, whatever its name. Only an exporter with the same subject can cancel another's page. "+
-		"The value is 1 for the cluster's own subject, and 0 for that of the exporter's group or of the cluster before a restore. "+
-		"If there is no 1, the name has to do.", "cluster", "subject")
-
-// defaultClusterID is the ID of every cluster that was first started with etcd's default peer URL. It stays when the
-// cluster grows.
-const defaultClusterID cluster.ID = 0xcdf818194e3a8c32
-
-// vantage is where an exporter runs.
-type vantage struct {
-	group string // see [Options.Group]
-	host  string // tells which loopback interface this process sees
-}
-
-// thisHost differs between machines, even cloned ones, and between containers that have networks of their own.
-func thisHost() string {
-	// Only Linux has the last two, and a part that is missing is equally so for all exporters on the host.
-	name, _ := os.Hostname()
-	boot, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
-	network, _ := os.Readlink("/proc/self/ns/net")
-	return name + string(boot) + network
-}
+	"Which exporters are declared to watch the same cluster. An exporter can cancel the pages of those whose own subject it has too. "+
+		"The value is 1 for its own subject, and 0 for that of exporters that do not know the cluster ID yet. "+
+		"Absent under the default name without a group.", "cluster", "subject")
 
 func collectIdentity(s *sink, view *fleet.View) {
-	own := s.vantage.identityOf(view, view.Track.Seen)
-	if own != "" {
-		s.add(clusterIdentity, 1, own)
+	declared := declarationOf(view, s.group)
+	if declared == "" {
+		return
 	}
 
-	// An exporter that is cut off may know no ID yet, or only the one before a restore.
-	others := []string{s.vantage.groupIdentity(view)}
-	if replaced := view.Track.Replaced; replaced.Main != 0 {
-		others = append(others, s.vantage.identityOf(view, replaced))
-	}
-	for _, other := range slices.Compact(others) {
-		if other != "" && other != own {
-			s.add(clusterIdentity, 0, other)
-		}
+	id := view.Track.LastCluster
+	s.add(clusterIdentity, boolToFloat(id == 0), declared)
+	if id != 0 {
+		s.add(clusterIdentity, 1, declared+"/"+id.String())
 	}
 }
 
-// identityOf returns a text that is equal for two exporters only if they watch the same cluster. It is empty if the
-// cluster's name has to do.
-func (v vantage) identityOf(view *fleet.View, seen cluster.Membership) string {
-	id := seen.Main
-	var peerURLs, clientURLs []string
-	for _, m := range seen.List {
-		peerURLs, clientURLs = append(peerURLs, m.PeerURLs...), append(clientURLs, m.ClientURLs...)
-	}
-
+// declarationOf returns a text that is equal for the exporters that the user has declared to watch one cluster under
+// this name. It is empty if the exporter stands alone.
+func declarationOf(view *fleet.View, group string) string {
 	// The chart calls the second cluster of kOps default-events.
 	isNameChosen := !strings.HasPrefix(view.Verdict.Cluster+"-", "default-")
-	isIDKnown := id != 0 && len(peerURLs) > 0
-	isIDShared := !isIDKnown || cluster.AllLocal(peerURLs) // etcd derives it from the peer URLs.
-
-	// Sites that are built from one template have the same peer URLs too, but each has its own CA.
-	var authorities []string
-	if !isNameChosen {
-		authorities = authoritiesOf(view)
+	if isNameChosen {
+		return "name"
 	}
-
-	switch {
-	case !isIDShared && id == defaultClusterID:
-		return digestOf(id, peerURLs, authorities)
-	case !isIDShared && len(authorities) > 0:
-		return digestOf(id, authorities)
-	case !isIDShared:
-		return id.String()
-	case !isNameChosen && v.group == "":
-		return digestOf(v.host, view.Configured)
-	case isIDKnown:
-		return digestOf(id, clientURLs, v.machinesOf(view.Configured))
-	case isNameChosen:
+	if group == "" {
 		return ""
 	}
-	return v.groupIdentity(view)
+
+	// Many sites have a Helm release of the same name, so the group alone is not enough.
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", group, endpointSettingOf(view), authoritiesOf(view)))
+	return fmt.Sprintf("%x", sum[:10])
 }
 
-// groupIdentity includes the endpoints and the CA, because many sites have a Helm release of the same name.
-func (v vantage) groupIdentity(view *fleet.View) string {
-	if v.group == "" {
-		return ""
+// endpointSettingOf returns how the endpoints are configured. A discovered list would differ between exporters
+// whenever one of them cannot look it up.
+func endpointSettingOf(view *fleet.View) []string {
+	if c := &view.Config; view.Discovery != nil {
+		return []string{c.DNSSRV, c.DNSSRVName, c.TargetsFile}
 	}
-	return digestOf(v.group, view.Configured, authoritiesOf(view))
+	return slices.Sorted(slices.Values(view.Config.Endpoints))
 }
 
 // authoritiesOf identifies the CAs that the exporter trusts. Beside a real CA, it leaves out leaf certificates: on
@@ -109,21 +64,4 @@ func authoritiesOf(view *fleet.View) []string {
 		trusted = signers
 	}
 	return lists.Map(trusted, func(c cluster.Certificate) string { return fmt.Sprint(c.KeyID, c.NotAfter.Unix()) })
-}
-
-// machinesOf returns the hosts that the endpoints lead to, without duplicates.
-func (v vantage) machinesOf(endpoints []string) []string {
-	machines := lists.Map(endpoints, func(endpoint string) string {
-		if etcd.Loopback(endpoint) {
-			return v.host
-		}
-		return etcd.HostOf(endpoint)
-	})
-	slices.Sort(machines)
-	return slices.Compact(machines)
-}
-
-func digestOf(parts ...any) string {
-	sum := sha256.Sum256(fmt.Appendln(nil, parts...))
-	return fmt.Sprintf("%x", sum[:10])
 }

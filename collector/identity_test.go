@@ -10,27 +10,27 @@ import (
 
 // watcher is an exporter of one cluster. An ID of 0 means that it has never reached it.
 type watcher struct {
-	name, group, host, endpoint string
-	id, replaced                cluster.ID
-	peerURL, clientURL, ca      string
-	isLeafPinned                bool
-	isOwnCertificateTrusted     bool
+	name, group, host, ca, dnsSRV string
+	endpoints                     []string
+	id                            cluster.ID
+	isLeafPinned                  bool
+	isOwnCertificateTrusted       bool
 }
 
 // identities returns the exporter's own identity, or "", and all that it exports.
 func (w watcher) identities() (own string, all []string) {
-	list := []cluster.ListedMember{{ID: 1, PeerURLs: []string{w.peerURL}, ClientURLs: []string{w.clientURL}}}
-	view := fleet.View{Verdict: cluster.Verdict{Cluster: w.name}, Configured: []string{w.endpoint}}
+	view := fleet.View{Verdict: cluster.Verdict{Cluster: w.name}, Track: cluster.Track{LastCluster: w.id}}
+	view.Config.Endpoints, view.Config.DNSSRV = w.endpoints, w.dnsSRV
+	if w.dnsSRV != "" {
+		view.Discovery = &fleet.Discovery{Source: "dns_srv"}
+	}
 	view.Certificates = []cluster.Certificate{{Kind: "ca", KeyID: w.ca, IsLeaf: w.isLeafPinned}}
 	if w.isOwnCertificateTrusted {
 		view.Certificates = append(view.Certificates, cluster.Certificate{Kind: "ca", KeyID: w.host, IsLeaf: true})
 	}
-	if w.id != 0 {
-		view.Track.Seen, view.Track.Replaced = cluster.Membership{Main: w.id, List: list}, cluster.Membership{Main: w.replaced, List: list}
-	}
 
 	s := newSink()
-	s.vantage, s.cluster = vantage{group: w.group, host: w.host}, clusterLabels{name: labelPair("cluster", w.name)}
+	s.group, s.cluster = w.group, clusterLabels{name: labelPair("cluster", w.name)}
 	collectIdentity(s, &view)
 	for _, m := range s.families[clusterIdentity].GetMetric() {
 		identity := m.GetLabel()[1].GetValue()
@@ -45,52 +45,45 @@ func TestOnlyAnExporterOfTheSameClusterContradictsAnother(t *testing.T) {
 	type change func(*watcher)
 	named := func(w *watcher) { w.name = "prod" }
 	grouped := func(w *watcher) { w.group = "monitoring/etcd" }
-	onLoopback := func(w *watcher) { w.peerURL = "http://localhost:2380" }
+	otherGroup := func(w *watcher) { w.group = "shop/etcd" }
 	booting := func(w *watcher) { w.id = 0 }
 	otherID := func(w *watcher) { w.id = 0xb }
-	sameHost := func(w *watcher) { w.host = "first" }
 	otherCA := func(w *watcher) { w.ca = "other" }
+	pinned := func(w *watcher) { w.isLeafPinned = true }
 	asOnRKE2 := func(w *watcher) { w.isOwnCertificateTrusted = true }
-	remote := func(w *watcher) { w.endpoint = "http://192.0.2.1:2379" }
+	otherEndpoints := func(w *watcher) { w.endpoints = []string{"http://192.0.2.1:2379"} }
+	reordered := func(w *watcher) { w.endpoints = []string{w.endpoints[1], w.endpoints[0]} }
+	byDNS := func(w *watcher) { w.dnsSRV = "example.com" }
+	otherDomain := func(w *watcher) { w.dnsSRV = "example.org" }
 
 	// The first exporter works. The second is on another host, and sees an outage.
 	for what, c := range map[string]struct {
 		both, first, second []change
 		contradicts         bool
 	}{
-		"one cluster":                    {contradicts: true},
-		"two clusters":                   {second: []change{otherID}},
-		"two clusters with a name":       {both: []change{named, grouped}, second: []change{otherID}},
-		"two sites from one template":    {both: []change{grouped}, second: []change{otherCA}},
-		"two sites without a real CA":    {both: []change{func(w *watcher) { w.isLeafPinned = true }}, second: []change{otherCA}},
-		"two CA files, with a name":      {both: []change{named}, second: []change{otherCA}, contradicts: true},
-		"one cluster, on RKE2":           {both: []change{grouped, asOnRKE2}, contradicts: true},
-		"no ID, on RKE2":                 {both: []change{grouped, asOnRKE2}, second: []change{booting}, contradicts: true},
-		"after a restore":                {first: []change{otherID, func(w *watcher) { w.replaced = 0xa }}, contradicts: true},
-		"no ID":                          {second: []change{booting}},
-		"no ID, with a name":             {both: []change{named}, second: []change{booting}, contradicts: true},
-		"no ID, with the chart's name":   {both: []change{func(w *watcher) { w.name = "default-events" }}, second: []change{booting}},
-		"no ID, in one release":          {both: []change{grouped}, second: []change{booting}, contradicts: true},
-		"no ID, in another release":      {first: []change{grouped}, second: []change{booting, func(w *watcher) { w.group = "shop/etcd" }}},
-		"no ID, at another site":         {both: []change{grouped}, second: []change{booting, otherCA}},
-		"no ID, for other endpoints":     {both: []change{grouped}, second: []change{booting, remote}},
-		"twins":                          {both: []change{onLoopback}},
-		"twins with a name":              {both: []change{onLoopback, named}},
-		"twins in one release":           {both: []change{onLoopback, grouped}},
-		"twins at one address":           {both: []change{onLoopback, remote}},
-		"twins on two ports":             {both: []change{onLoopback, sameHost}, second: []change{func(w *watcher) { w.endpoint += "0" }}},
-		"twins that advertise two ports": {both: []change{onLoopback, sameHost, named}, second: []change{func(w *watcher) { w.clientURL += "0" }}},
-		"twins that have grown": {
-			both:   []change{func(w *watcher) { w.id = defaultClusterID }},
-			second: []change{func(w *watcher) { w.peerURL = "http://192.0.2.9:2380" }},
-		},
-		"a local cluster, from its host":   {both: []change{onLoopback, sameHost}, contradicts: true},
-		"a sole member with a name, twice": {both: []change{onLoopback, named, remote}, contradicts: true},
+		"nothing is declared":         {},
+		"nothing is declared, no ID":  {second: []change{booting}},
+		"the chart's second name":     {both: []change{func(w *watcher) { w.name = "default-events" }}},
+		"a name":                      {both: []change{named}, contradicts: true},
+		"a name, no ID":               {both: []change{named}, second: []change{booting}, contradicts: true},
+		"a name, two IDs":             {both: []change{named, grouped}, second: []change{otherID}},
+		"a name, only the second ID":  {both: []change{named}, first: []change{booting}},
+		"a name, all else differs":    {both: []change{named, grouped}, second: []change{otherGroup, otherCA, otherEndpoints}, contradicts: true},
+		"a group":                     {both: []change{grouped}, contradicts: true},
+		"a group, no ID":              {both: []change{grouped}, second: []change{booting}, contradicts: true},
+		"a group, two IDs":            {both: []change{grouped}, second: []change{otherID}},
+		"a group of one":              {first: []change{grouped}},
+		"two groups":                  {first: []change{grouped}, second: []change{otherGroup}},
+		"a group, two CAs":            {both: []change{grouped}, second: []change{otherCA}},
+		"a group, two CAs, no ID":     {both: []change{grouped}, second: []change{otherCA, booting}},
+		"a group without a real CA":   {both: []change{grouped, pinned}, second: []change{otherCA}},
+		"a group on RKE2":             {both: []change{grouped, asOnRKE2}, contradicts: true},
+		"a group, other endpoints":    {both: []change{grouped}, second: []change{otherEndpoints}},
+		"a group, in another order":   {both: []change{grouped}, second: []change{reordered}, contradicts: true},
+		"a group, an outdated lookup": {both: []change{grouped, byDNS}, second: []change{otherEndpoints}, contradicts: true},
+		"a group, two domains":        {both: []change{grouped, byDNS}, second: []change{otherDomain}},
 	} {
-		first := watcher{
-			name: "default", host: "first", endpoint: "http://127.0.0.1:2379",
-			id: 0xa, peerURL: "http://192.0.2.1:2380", clientURL: "http://localhost:2379",
-		}
+		first := watcher{name: "default", host: "first", endpoints: []string{"http://127.0.0.1:2379", "http://127.0.0.2:2379"}, id: 0xa}
 		second := first
 		second.host = "second"
 		for _, apply := range slices.Concat(c.both, c.first) {
@@ -102,7 +95,7 @@ func TestOnlyAnExporterOfTheSameClusterContradictsAnother(t *testing.T) {
 
 		_, vouched := first.identities()
 		own, _ := second.identities()
-		if got := own == "" || slices.Contains(vouched, own); got != c.contradicts {
+		if got := slices.Contains(vouched, own); got != c.contradicts {
 			t.Errorf("%s: %q contradicts %q: %v, want %v", what, vouched, own, got, c.contradicts)
 		}
 	}

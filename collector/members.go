@@ -1,8 +1,10 @@
 package collector
 
 import (
+	"slices"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/fleet"
 )
@@ -12,6 +14,9 @@ var (
 		"Whether the member responds to a Status request in time. "+
 			"Without a working endpoint, it is 0 if the leader receives nothing from the member. "+
 			"Absent if its state is unknown, as when the TLS handshake fails or permission is denied.", "cluster", "member")
+	memberDown = gauge("etcd_monitor_member_down",
+		"The opposite of etcd_monitor_member_up. Where that is absent, it is 1 if the member cannot be reached at its advertised "+
+			"address although another member can.", "cluster", "member")
 	memberConfigured = gauge("etcd_monitor_member_configured",
 		"Whether a configured endpoint leads to this member and no other. "+
 			"0 means that the member is known only from the member list or through a load balancer.", "cluster", "member")
@@ -61,7 +66,7 @@ var (
 )
 
 var memberFamilies = []*family{
-	memberUp, memberConfigured, memberIsLeader, memberIsLearner, memberHasLeader, memberConfirmed,
+	memberUp, memberDown, memberConfigured, memberIsLeader, memberIsLearner, memberHasLeader, memberConfirmed,
 	memberPartition, memberDowngrade, memberRTT, memberInfo, memberUnreachable, memberPermitted, memberAdvertised, membershipChanges,
 	memberStalls, memberLastStall, keyCountDrop, leases, discoverySuccess, discoveredEndpoints, clusterInfo,
 	memberAcceptsConnections, memberConnectionError, clusterAcceptsConnections,
@@ -71,6 +76,7 @@ func collectMembers(s *sink, view *fleet.View) {
 	v := &view.Verdict
 	for m := range v.EachMember {
 		collectMember(s, m)
+		addOptionalBool(s, memberDown, isDown(m, view.Advertised), m.Label)
 	}
 	for _, f := range v.Failed {
 		s.add(memberUnreachable, 1, f.Member, cluster.SafeEndpoint(f.Endpoint), string(f.Failure.Reason))
@@ -88,6 +94,19 @@ func collectMembers(s *sink, view *fleet.View) {
 		s.add(discoverySuccess, boolToFloat(d.OK), d.Source)
 		s.add(discoveredEndpoints, float64(d.Endpoints), d.Source)
 	}
+}
+
+// isDown also judges a member that was already down when the exporter started, and is known only from the member list.
+// Behind a NAT, no advertised address can be reached, so that says nothing.
+func isDown(m *cluster.Member, advertised []fleet.Advertised) cluster.Opt[bool] {
+	if up, known := m.Up.Get(); known {
+		return cluster.Known(!up)
+	}
+
+	isReachable := func(a fleet.Advertised) bool { return a.Reachable }
+	own := lists.Filter(advertised, func(a fleet.Advertised) bool { return a.Member == m.Label })
+	isMissing := len(own) > 0 && !slices.ContainsFunc(own, isReachable)
+	return cluster.KnownIf(true, isMissing && slices.ContainsFunc(advertised, isReachable))
 }
 
 func collectMember(s *sink, m *cluster.Member) {

@@ -20,6 +20,7 @@ var (
 			"The op label is read_linearizable (confirmed by a quorum), read_serializable (served by the member alone) or write.",
 		"cluster", "member", "op")
 	probesAnswered = counter("etcd_monitor_probes_answered_total", "Probes that succeeded.", "cluster", "member", "op")
+	probesSlow     = counter("etcd_monitor_probes_slow_total", "Probes that succeeded, but took longer than max_latency_ms.", "cluster", "member", "op")
 	probeErrors    = counter("etcd_monitor_probe_errors_total",
 		"Failed probes, by reason. Only the timeouts are also in etcd_monitor_probe_duration_seconds.", "cluster", "member", "op", "reason")
 	probeLatency = &family{
@@ -33,7 +34,7 @@ var (
 	}
 )
 
-var probeFamilies = []*family{probeDuration, probesAnswered, probeErrors, probeLatency}
+var probeFamilies = []*family{probeDuration, probesAnswered, probesSlow, probeErrors, probeLatency}
 
 func collectProbes(s *sink, view *fleet.View) {
 	if s.probes != nil {
@@ -57,6 +58,7 @@ type probeKey struct{ member, op string }
 type probeStats struct {
 	latency  prometheus.Histogram // nil before the first response or timeout
 	answered uint64
+	slow     uint64 // a part of answered
 	errors   map[cluster.Reason]uint64
 }
 
@@ -64,7 +66,7 @@ type probeStats struct {
 func NewProbes() *Probes { return &Probes{clusters: map[string]map[probeKey]*probeStats{}} }
 
 // Record counts a probe. It also records the latency of one that was answered or timed out.
-func (p *Probes) Record(clusterName, member, op string, took time.Duration, failure cluster.Reason) {
+func (p *Probes) Record(clusterName, member, op string, took, limit time.Duration, failure cluster.Reason) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
@@ -73,6 +75,9 @@ func (p *Probes) Record(clusterName, member, op string, took time.Duration, fail
 		stats.answered++
 	} else {
 		stats.errors[failure]++
+	}
+	if failure == "" && took > limit {
+		stats.slow++
 	}
 	if failure != "" && failure != cluster.ReasonTimeout {
 		return
@@ -130,6 +135,7 @@ func (p *Probes) collect(s *sink, clusterName string, windows []fleet.Latency) {
 		_ = stats.latency.Write(m) // A histogram never returns an error.
 		s.put(probeDuration, m, []string{k.member, k.op})
 		s.add(probesAnswered, float64(stats.answered), k.member, k.op)
+		s.add(probesSlow, float64(stats.slow), k.member, k.op)
 
 		totals := m.GetHistogram()
 		s.summary(probeLatency, totals.GetSampleCount(), totals.GetSampleSum(), k.quantilesIn(windows), k.member, k.op)

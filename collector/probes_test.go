@@ -9,14 +9,17 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
+// probeLimit lies inside a bucket of the histogram.
+const probeLimit = 150 * time.Millisecond
+
 func TestProbeMetricsAreRecordedAndDeleted(t *testing.T) {
 	p := NewProbes()
-	p.Record("prod", "m1", "read_linearizable", 3*time.Millisecond, "")
-	p.Record("prod", "m1", "read_linearizable", 700*time.Millisecond, "")
-	p.Record("prod", "m1", "read_linearizable", 0, cluster.ReasonRefused)
-	p.Record("prod", "m1", "read_linearizable", 0, cluster.ReasonRefused)
-	p.Record("prod", "m2", "write", time.Millisecond, "")
-	p.Record("dev", "m1", "write", 0, cluster.ReasonNoSpace)
+	p.Record("prod", "m1", "read_linearizable", 3*time.Millisecond, probeLimit, "")
+	p.Record("prod", "m1", "read_linearizable", 700*time.Millisecond, probeLimit, "")
+	p.Record("prod", "m1", "read_linearizable", 0, probeLimit, cluster.ReasonRefused)
+	p.Record("prod", "m1", "read_linearizable", 0, probeLimit, cluster.ReasonRefused)
+	p.Record("prod", "m2", "write", time.Millisecond, probeLimit, "")
+	p.Record("dev", "m1", "write", 0, probeLimit, cluster.ReasonNoSpace)
 
 	want := map[string]float64{
 		"duration prod m1 read_linearizable":       2,
@@ -50,14 +53,14 @@ func TestProbeMetricsAreRecordedAndDeleted(t *testing.T) {
 	}
 	compare("forgotten")
 
-	p.Record("prod", "m1", "read_linearizable", time.Millisecond, "")
+	p.Record("prod", "m1", "read_linearizable", time.Millisecond, probeLimit, "")
 	want["duration prod m1 read_linearizable"] = 1
 	want["answered prod m1 read_linearizable"] = 1
 	want["errors prod m1 read_linearizable timeout"] = 0
 	compare("observed again")
 
 	// A timeout has a latency, but no answer.
-	p.Record("prod", "m2", "write", 5*time.Second, cluster.ReasonTimeout)
+	p.Record("prod", "m2", "write", 5*time.Second, probeLimit, cluster.ReasonTimeout)
 	want["errors prod m2 write timeout"] = 1
 	want["duration prod m2 write"] = 2
 	compare("timed out")

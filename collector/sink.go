@@ -23,7 +23,7 @@ type sink struct {
 	info         *family
 	proseEnabled bool    // whether to export labels with human-readable text
 	probes       *Probes // latency probe results (optional)
-	vantage      vantage
+	group        string  // see [Options.Group]
 
 	// A scrape of a hundred members produces thousands of series, each made of many small objects. These slabs
 	// allocate the objects in bulk, which lowers the peak memory: see encode.go.

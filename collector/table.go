@@ -74,7 +74,7 @@ var collectorTable = []collectorSpec{
 	},
 	{
 		name: "thresholds", onByDefault: true, families: thresholdFamilies, collect: collectThresholds,
-		help: "the thresholds that the alerting rules use",
+		help: "the thresholds that the alerting rules use; without them, those alerts cannot fire",
 	},
 	{
 		name: proseCollectorName, onByDefault: true, families: []*family{alertCause}, collect: collectCauses,

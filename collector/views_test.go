@@ -156,7 +156,6 @@ func (v view) withHistory() view {
 	v.Availability = cluster.Totals{{Length: time.Hour, Last: v.Verdict.Start}}
 	v.Track, _ = cluster.Track{}.Next(before)
 	v.Track, _ = v.Track.Next(v.Verdict)
-	v.Track.Seen.List = []cluster.ListedMember{{PeerURLs: []string{"http://m1:2380"}}}
 
 	v.Growth = map[cluster.ID]cluster.Growth{m1.ID: {Size: 1024, InUse: 1000}, m2.ID: {}}
 	v.Quotas = quotas(v.Verdict, map[cluster.ID]float64{m3.ID: math.Inf(1)})
@@ -228,6 +227,7 @@ func (v view) withDigest() view {
 		case name == cluster.DigestMaxFDs:
 			d.Values = append(d.Values, cluster.DigestValue{Name: name, Value: 1024})
 		case f == digestTime, f == digestTruncated, f == digestError, f == requestP50, f == requestP95, f == requestP99:
+		case f == unaryRequests, f == unaryErrors, f == roundTripFloor:
 		case f.kind == dto.MetricType_HISTOGRAM:
 			d.Histograms = append(d.Histograms, cluster.DigestHistogram{
 				Name: name, Labels: labels, Count: 3, Sum: 0.25,
@@ -238,9 +238,18 @@ func (v view) withDigest() view {
 		}
 	}
 	d.Values = append(d.Values, cluster.DigestValue{Name: "compact_revision", Value: 512})
-	v.Disks = map[cluster.ID]cluster.Disk{v.Verdict.Members[0].ID: {WALFsyncFloor: cluster.Known(0.003), BackendCommitFloor: cluster.Known(0.012)}}
+	d.Values = append(d.Values,
+		cluster.DigestValue{Name: cluster.DigestGRPCRequests, Labels: []string{"etcdserverpb.KV", "Put", "OK"}, Value: 100},
+		cluster.DigestValue{Name: cluster.DigestGRPCRequests, Labels: []string{"etcdserverpb.KV", "Put", "Unavailable"}, Value: 7},
+		cluster.DigestValue{Name: cluster.DigestGRPCRequests, Labels: []string{"etcdserverpb.KV", "Range", "NotFound"}, Value: 20},
+		cluster.DigestValue{Name: cluster.DigestGRPCRequests, Labels: []string{"etcdserverpb.Watch", "Watch", "Unavailable"}, Value: 3000},
+		cluster.DigestValue{Name: cluster.DigestGRPCRequests, Labels: []string{"grpc.health.v1.Health", "Check", "Unknown"}, Value: 4000},
+	)
+	floors := cluster.Floors{
+		WALFsync: cluster.Known(0.003), BackendCommit: cluster.Known(0.012), RoundTrips: map[string]float64{v.Verdict.Members[1].ID.String(): 0.0008},
+	}
 	writes := cluster.RequestLatencyBetween(nil, d.Histograms[len(d.Histograms)-1])
-	v.Usage = map[cluster.ID]fleet.Usage{v.Verdict.Members[0].ID: {RequestLatencies: []cluster.RequestLatency{writes}}}
+	v.Usage = map[cluster.ID]fleet.Usage{v.Verdict.Members[0].ID: {RequestLatencies: []cluster.RequestLatency{writes}, Floors: floors}}
 	v.Digests = []fleet.Digest{d, {Member: "m2", Endpoint: "http://m2:2379", Failure: cluster.ReasonDenied}}
 	v.BlindSpots = []cluster.BlindSpot{{Subject: cluster.SubjectMemberMetrics, Member: "m2", Where: "http://m2:2379", Reason: cluster.ReasonDenied}}
 	return v

@@ -27,7 +27,7 @@ func TestCommandsNameLimitsThatDoNotReachTheRules(t *testing.T) {
 		"set prometheus.native_limits.db_quota_ratio_warning too": {"render", "rules", "native", "--config.file=" + file},
 		"its default moves to that value":                         {"render", "rules", "native", "--native-limit.db-quota-ratio-warning=0.99"},
 		"25ms acts like 32ms":                                     {"render", "prometheusrule", "native", "--config.file=" + file},
-		"acts like the default of 0.8":                            {"check", "config", file, "--no-collector.thresholds"},
+		"no alert that has a limit can fire":                      {"check", "config", file, "--no-collector.thresholds"},
 	} {
 		code, stdout, stderr := runCommand(t, args...)
 		if code != cli.ExitOK || !strings.Contains(stdout+stderr, want) {

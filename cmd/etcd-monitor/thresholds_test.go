@@ -29,7 +29,7 @@ var writtenThresholds = []struct {
 	{setting: "db_quota_ratio_critical: .85", want: 0.85},
 	{setting: "wal_fsync_p99_seconds_warning: 16ms", want: 0.016},
 	{setting: "wal_fsync_p99_seconds_critical: 1", want: 1},
-	{setting: "backend_commit_p99_seconds: 0.128", want: 0.128},
+	{setting: "backend_commit_p99_seconds: 0.025", want: 0.025},
 	{setting: "watchers: 50000", want: 50000},
 	{setting: "leases: 1e+06", want: 1e6},
 	{setting: "memory_bytes: 4GiB", want: 4 << 30},
@@ -54,7 +54,7 @@ func TestEveryThresholdIsExportedAtStartAndAfterReload(t *testing.T) {
 		return lines
 	}
 	const layout = "monitoring: {%s}\nclusters: [{name: east, endpoints: ['127.0.0.1:1'], %s}, {name: west, endpoints: ['127.0.0.1:1']}]"
-	const note = `.thresholds.max_latency_ms note="300ms acts like 500ms`
+	const note = `.thresholds.backend_commit_p99_seconds note="25ms acts like 32ms`
 
 	file := filepath.Join(t.TempDir(), "monitor.yml")
 	write(t, file, fmt.Sprintf(layout, "", thresholds))

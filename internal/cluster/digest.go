@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
@@ -23,8 +24,8 @@ type Digest struct {
 // LacksValues reports whether truncation dropped any Values. If so, sums over them may be too low.
 func (d Digest) LacksValues() bool { return d.Truncated && !d.OnlyHistogramsLost }
 
-// IsServerError reports whether a gRPC status code counts as a server-side error. The bundled rules
-// use the same codes.
+// IsServerError reports whether a gRPC status code counts as a server-side error. etcd 3.5 and 3.6 may report
+// a cancelled request as Unknown, which still counts because real timeouts may have that code too.
 func IsServerError(code string) bool {
 	return slices.Contains([]string{"Unknown", "ResourceExhausted", "Internal", "Unavailable", "DataLoss", "DeadlineExceeded"}, code)
 }
@@ -35,6 +36,19 @@ type DigestValue struct {
 	Name   string
 	Labels []string
 	Value  float64
+}
+
+// ServicePrefix is the common prefix of the names of etcd's gRPC services.
+const ServicePrefix = "etcdserverpb."
+
+// streamingMethods do not count as requests, because any stream that a client closes early may end with an error.
+var streamingMethods = []string{"Watch", "LeaseKeepAlive", "Snapshot", "RangeStream"}
+
+// CountsUnaryRequests reports whether v counts unary calls of etcd's own services. If so, its labels are the service,
+// the method and the status code.
+func (v DigestValue) CountsUnaryRequests() bool {
+	isOfRequests := v.Name == DigestGRPCRequests && len(v.Labels) == 3
+	return isOfRequests && strings.HasPrefix(v.Labels[0], ServicePrefix) && !slices.Contains(streamingMethods, v.Labels[1])
 }
 
 // DigestHistogram is one classic histogram, with cumulative buckets.

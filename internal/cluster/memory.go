@@ -67,6 +67,6 @@ func (m *Memory) Track() Track {
 	list := m.List()
 	return Track{
 		leader: Claim{Leader: m.Leader, Term: m.Term}, clusterID: m.Cluster, list: list,
-		Seen: Membership{Main: m.Cluster, List: list},
+		LastCluster: m.Cluster, LastList: list,
 	}
 }

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -21,10 +22,10 @@ type Track struct {
 	list      []ListedMember
 	lastRound time.Time
 
-	// Seen is the cluster that responded last, even without a quorum. Replaced is the one that it took over from
-	// during an outage, as after a restore. Either is the zero value if there was none.
-	Seen, Replaced Membership
-	inOutage       bool // the last round confirmed no quorum
+	// LastCluster is the cluster that responded last, even without a quorum. It is 0 until one has.
+	LastCluster ID
+	// LastList is the last member list, whether or not a quorum confirmed it.
+	LastList []ListedMember
 }
 
 // Leader returns the last confirmed leader and term, or the zero value if there has been none.
@@ -59,16 +60,10 @@ func (t Track) Next(v Verdict) (Track, []Change) {
 		return t, nil
 	}
 	t.lastRound = v.Start
+	t.LastCluster = cmp.Or(v.MainCluster, t.LastCluster)
 	if v.MainCluster != 0 && len(v.List) > 0 {
-		if v.MainCluster != t.Seen.Main {
-			t.Replaced = Membership{}
-			if t.inOutage { // Otherwise, the endpoints were changed, and the other cluster may live on.
-				t.Replaced = t.Seen
-			}
-		}
-		t.Seen = Membership{Main: v.MainCluster, List: v.List}
+		t.LastList = v.List
 	}
-	t.inOutage = !IsTrue(v.HasQuorum)
 
 	var changes []Change
 	if c := v.Leader; c.Leader != 0 {

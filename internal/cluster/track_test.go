@@ -58,26 +58,21 @@ func TestTrackReportsChangesBetweenRounds(t *testing.T) {
 	}
 }
 
-func TestTrackRemembersAClusterOnlyIfItWasReplacedInAnOutage(t *testing.T) {
+func TestTrackRemembersTheClusterThatRespondedLast(t *testing.T) {
 	t.Parallel()
-	list := []ListedMember{{ID: 1}}
 	rounds := map[string]Verdict{
-		"a":    {MainCluster: 0xa, List: list, HasQuorum: Known(true)},
-		"b":    {MainCluster: 0xb, List: list, HasQuorum: Known(true)},
-		"c":    {MainCluster: 0xc, List: list, HasQuorum: Known(true)},
-		"lost": {MainCluster: 0xa, List: list, HasQuorum: Known(false)},
+		"a":    {MainCluster: 0xa, HasQuorum: Known(true)},
+		"b":    {MainCluster: 0xb, HasQuorum: Known(true)},
+		"lost": {MainCluster: 0xa, HasQuorum: Known(false)},
 		"gone": {},
 	}
-	for names, want := range map[string][2]ID{
-		"gone": {}, "lost gone": {0xa}, "a gone a": {0xa}, "a b": {0xb}, "a gone b c": {0xc},
-		"a gone b": {0xb, 0xa}, "lost b gone b": {0xb, 0xa},
-	} {
+	for names, want := range map[string]ID{"gone": 0, "lost gone": 0xa, "a gone": 0xa, "a b": 0xb, "a gone b gone": 0xb} {
 		var track Track
 		for name := range strings.FieldsSeq(names) {
 			track, _ = track.Next(rounds[name])
 		}
-		if got := [2]ID{track.Seen.Main, track.Replaced.Main}; got != want {
-			t.Errorf("%s: seen and replaced are %v, want %v", names, got, want)
+		if track.LastCluster != want {
+			t.Errorf("%s: the last cluster is %v, want %v", names, track.LastCluster, want)
 		}
 	}
 }

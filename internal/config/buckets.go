@@ -8,10 +8,6 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
 
-// probeBucketBounds are the bucket bounds of the probe latency histogram, in seconds. The rules choose one of
-// them as the latency limit and record it as etcd_monitor:latency_bound.
-var probeBucketBounds = []float64{0.0005, 0.001, 0.002, 0.0025, 0.005, 0.01, 0.02, 0.025, 0.05, 0.1, 0.2, 0.25, 0.5, 1, 2, 2.5, 5}
-
 // These are the bounds of etcd's histograms, in seconds. Each lacks the last one, because the alerts use the
 // lower bound of a bucket.
 var (
@@ -32,8 +28,6 @@ func doublingBounds(first, last float64) (bounds []float64) {
 func roundingNote(name string, limit float64, prefix string) string {
 	const unlessMean = ", unless the mean reaches the limit too"
 	switch name {
-	case ThresholdMaxLatency:
-		return actsLike(limit, nextBound(probeBucketBounds, limit), "EtcdProbeLatencyHigh and EtcdLatencySLOBurn")
 	case ThresholdWALFsyncWarning, ThresholdWALFsyncCritical:
 		return lowerBoundNote(diskBucketBounds, limit, prefix+"WALFsyncSlow", unlessMean)
 	case ThresholdBackendCommit:

@@ -1,13 +1,9 @@
 package config
 
 import (
-	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
-
-	"go.yaml.in/yaml/v4"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 )
@@ -16,21 +12,18 @@ func TestLimitsThatDoNotApplyAsWrittenGetNotes(t *testing.T) {
 	native := func(limits string) string { return "prometheus: {native_limits: {" + limits + "}}" }
 	latency := func(ms string) string { return "monitoring: {thresholds: {max_latency_ms: " + ms + "}}\n" }
 	exporter := func(limits string) string { return "monitoring: {thresholds: {" + limits + "}}" }
-	const clusters = `clusters:
+	const clusters = `
+clusters:
 - {name: a, endpoints: ["127.0.0.1:1"]}
 - {name: b, endpoints: ["127.0.0.1:2"]}
-- {name: c, endpoints: ["127.0.0.1:3"], thresholds: {max_latency_ms: 60}}`
+- {name: c, endpoints: ["127.0.0.1:3"], thresholds: {backend_commit_p99_seconds: 60ms}}`
 
 	for text, want := range map[string][]string{
-		"{}":            nil,
-		latency("250"):  nil,
-		latency("5"):    nil,
-		latency("200"):  nil,
-		latency("9000"): {"9s acts like 5s"},
-		latency("4000"): {"4s acts like 5s"},
-		latency("300") + clusters: {
-			"monitoring.thresholds.max_latency_ms: 300ms acts like 500ms",
-			"clusters[2].thresholds.max_latency_ms: 60ms acts like 100ms",
+		"{}":           nil,
+		latency("300"): nil,
+		exporter("backend_commit_p99_seconds: 300ms") + clusters: {
+			"monitoring.thresholds.backend_commit_p99_seconds: 300ms acts like 512ms",
+			"clusters[2].thresholds.backend_commit_p99_seconds: 60ms acts like 64ms",
 		},
 
 		exporter("wal_fsync_p99_seconds_warning: 10ms"):  {"10ms acts like 16ms"},
@@ -70,38 +63,5 @@ func TestLimitsThatDoNotApplyAsWrittenGetNotes(t *testing.T) {
 		if !slices.EqualFunc(got, want, strings.Contains) {
 			t.Errorf("%s: %q, want %q", text, got, want)
 		}
-	}
-}
-
-func TestSLOBucketBoundsMatchRules(t *testing.T) {
-	text, err := os.ReadFile("../../rules/etcd-monitor.rules.yml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	type rule struct {
-		Record string
-		Labels map[string]string
-	}
-	var file struct{ Groups []struct{ Rules []rule } }
-	if err := yaml.Unmarshal(text, &file); err != nil {
-		t.Fatal(err)
-	}
-
-	var bounds []float64
-	for _, group := range file.Groups {
-		for _, r := range group.Rules {
-			if r.Record != "etcd_monitor:latency_bound" {
-				continue
-			}
-			bound, err := strconv.ParseFloat(r.Labels["le"], 64)
-			if err != nil {
-				t.Fatal(err)
-			}
-			bounds = append(bounds, bound)
-		}
-	}
-
-	if got := slices.Compact(bounds); !slices.Equal(got, probeBucketBounds) {
-		t.Errorf("the rules have the bounds %v, want %v", got, probeBucketBounds)
 	}
 }

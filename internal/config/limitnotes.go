@@ -30,8 +30,10 @@ func LimitNotes(f *File) []Warning {
 	d.eachChangedThreshold(func(path string, spec thresholdSpec, all Thresholds) {
 		notes.add(path, roundingNote(spec.name, all.Value(spec.name), "Etcd"))
 		notes.add(path, overlapNote(spec.name, all))
-		notes.add(path, d.unexportedNote(path, spec))
 	})
+	if requireCollector("thresholds")(d, "") != "" {
+		notes.add("collector.thresholds", "is off, so no alert that has a limit can fire, such as EtcdDatabaseNearQuota")
+	}
 
 	notes.addNativeRounding(f.Prometheus().Limits)
 	return notes.list
@@ -100,15 +102,4 @@ func overlapNote(name string, all Thresholds) string {
 		return "with three or more voters, EtcdNoFaultTolerance still fires as soon as one more failure would cost the quorum"
 	}
 	return ""
-}
-
-// unexportedNote says so if the rules cannot read a threshold. [Load] already warns about the thresholds
-// that have no other use.
-func (d *document) unexportedNote(path string, spec thresholdSpec) string {
-	appliedByExporter := spec.name == ThresholdKeysFallRatio || spec.name == ThresholdKeysFallMin
-	reason := requireCollector("thresholds")(d, path)
-	if reason == "" || appliedByExporter || slices.Contains(ruleOnlyThresholds, spec.keyName()) {
-		return ""
-	}
-	return fmt.Sprintf("acts like the default of %s in the alerts: %s", spec.def, reason)
 }

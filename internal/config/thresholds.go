@@ -89,8 +89,7 @@ var thresholdSpecs = []thresholdSpec{
 	{
 		name: ThresholdMaxLatency, path: "max_latency_ms", flag: "max-latency-ms",
 		kind: kindNumber, def: "100", check: checkPositive, toBaseUnit: fromMilliseconds,
-		doc: "Maximum 99th percentile probe latency, in milliseconds. " +
-			"Alerts round it up to a histogram bucket boundary: " + listBounds(probeBucketBounds) + ".",
+		doc: "Maximum 99th percentile probe latency, in milliseconds.",
 	},
 	{
 		name: ThresholdMaxDBSize, path: "max_database_size_mb", flag: "max-db-size-mb",

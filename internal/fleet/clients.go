@@ -61,9 +61,8 @@ func requestCounts(d cluster.Digest, fromMonitor monitorRequests) (methods, vers
 				c.fromMonitor = fromMonitor.total()
 			}
 			versions = append(versions, c)
-		case v.Name == cluster.DigestGRPCRequests && len(v.Labels) == 3 && strings.HasPrefix(v.Labels[0], etcdServicePrefix) &&
-			!slices.Contains(streamingMethods, v.Labels[1]):
-			name := v.Labels[0][len(etcdServicePrefix):] + "/" + v.Labels[1]
+		case v.CountsUnaryRequests():
+			name := strings.TrimPrefix(v.Labels[0], cluster.ServicePrefix) + "/" + v.Labels[1]
 			last := len(methods) - 1
 			if last < 0 || methods[last].name != name {
 				methods = append(methods, requestCount{name: name, fromMonitor: fromMonitor[name]})

@@ -68,8 +68,9 @@ type Options struct {
 // Sink receives the samples of the latency probes. Clusters and members are
 // identified by their labels. It is called concurrently.
 type Sink interface {
-	// Record is called for each probe. The failure is empty if it was answered.
-	Record(cluster, member, op string, took time.Duration, failure cluster.Reason)
+	// Record is called for each probe. The failure is empty if it was answered. An answer that took longer
+	// than the limit is slow.
+	Record(cluster, member, op string, took, limit time.Duration, failure cluster.Reason)
 	// Forget is called when a member is removed or renamed. ForgetCluster is called when a cluster is
 	// removed from the configuration.
 	Forget(cluster, member string)
@@ -154,9 +155,9 @@ func New(o Options) *Fleet {
 // nopSink discards all samples.
 type nopSink struct{}
 
-func (nopSink) Record(_, _, _ string, _ time.Duration, _ cluster.Reason) {}
-func (nopSink) Forget(_, _ string)                                       {}
-func (nopSink) ForgetCluster(string)                                     {}
+func (nopSink) Record(_, _, _ string, _, _ time.Duration, _ cluster.Reason) {}
+func (nopSink) Forget(_, _ string)                                          {}
+func (nopSink) ForgetCluster(string)                                        {}
 
 // Start begins background monitoring of all clusters, including those added later. Until Start is
 // called, clusters are queried only on demand.

@@ -53,7 +53,7 @@ func (r *recorder) of(cluster string) string {
 	return r.last[cluster]
 }
 
-func (r *recorder) Record(name, _, _ string, _ time.Duration, failure cluster.Reason) {
+func (r *recorder) Record(name, _, _ string, _, _ time.Duration, failure cluster.Reason) {
 	if failure == "" {
 		r.note(name, "sample")
 	} else {

@@ -194,7 +194,7 @@ func (m *monitor) closeJournal() {
 
 // voters returns the voters in the last member list.
 func (j *journal) voters() (voters []voter) {
-	for _, m := range j.track.Seen.List {
+	for _, m := range j.track.LastList {
 		if !m.IsLearner {
 			voters = append(voters, voter{id: m.ID, unseen: !j.state.members[m.ID].up.OK})
 		}

@@ -77,9 +77,9 @@ type preemptedSink struct {
 	meanwhile func()
 }
 
-func (p *preemptedSink) Record(name, member, op string, took time.Duration, failure cluster.Reason) {
+func (p *preemptedSink) Record(name, member, op string, took, limit time.Duration, failure cluster.Reason) {
 	p.meanwhile()
-	p.recorder.Record(name, member, op, took, failure)
+	p.recorder.Record(name, member, op, took, limit, failure)
 }
 
 func TestNoSampleIsRecordedAfterMemberRemoval(t *testing.T) {

@@ -56,13 +56,16 @@ func (m *monitor) recordLatencies(label string, r observe.ProbeResult) {
 // exportLatencies passes each probe that shared the request to the sink, and returns their latency samples. A
 // timeout counts as a sample, but other failures do not.
 func (m *monitor) exportLatencies(label string, r observe.ProbeResult) (samples []time.Duration) {
+	cfg, _ := m.settings()
+	limit := time.Duration(cfg.Thresholds.Value(config.ThresholdMaxLatency) * float64(time.Second))
+
 	for _, latency := range r.Latencies {
 		latency, measured := subtractPauses(m.pauses, latency, r.Ended)
 		if !measured {
 			continue
 		}
 
-		m.opts.Sink.Record(m.name, label, r.Op, latency, r.Failure)
+		m.opts.Sink.Record(m.name, label, r.Op, latency, limit, r.Failure)
 		if r.Failure == "" || r.Failure == cluster.ReasonTimeout {
 			samples = append(samples, latency)
 		}

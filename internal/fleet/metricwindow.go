@@ -36,6 +36,9 @@ type metricWindow struct {
 	// nextSlowWatchers is the lowest since the "next" snapshot.
 	slowWatchers, nextSlowWatchers cluster.Opt[float64]
 
+	floorWindow FloorWindow
+	floors      cluster.Floors
+
 	latencies []cluster.RequestLatency // of client requests over the window
 	lastSlow  map[string]slowReading   // by kind of request, the last reading that showed a new slow one
 
@@ -62,13 +65,10 @@ func (r *metricReading) restartedSince(before *metricReading) bool {
 	return r.walFsync.Count < before.walFsync.Count || decreased(before.requests, r.requests) || decreased(before.cpu, r.cpu)
 }
 
-// etcdServicePrefix is the common prefix of etcd's gRPC service names.
-const etcdServicePrefix = "etcdserverpb."
-
 // Usage is the recent load of a member, per second. It covers the last 5 to 10
 // minutes, or the time since monitoring began if that is shorter.
 type Usage struct {
-	Requests cluster.Opt[float64] // excludes streaming RPCs, as the bundled rules do
+	Requests cluster.Opt[float64] // excludes streams
 	Failures cluster.Opt[float64] // requests that failed because of etcd, not the client
 	CPU      cluster.Opt[float64] // in cores
 	// Received and Sent are network bytes per second. They require etcd 3.6 or later.
@@ -84,6 +84,9 @@ type Usage struct {
 	// RequestLatencies has the latency of recent client requests, by kind of request. It is empty if etcd does
 	// not measure them, and until the member's metrics have been read twice.
 	RequestLatencies []cluster.RequestLatency
+
+	// Floors covers only the last 4 to 5 minutes.
+	Floors cluster.Floors
 
 	roundTripsBefore, roundTrips []cluster.DigestHistogram // at the start and at the end of the period
 }
@@ -124,9 +127,6 @@ func readingOf(d cluster.Digest, fromMonitor monitorRequests) metricReading {
 	return r
 }
 
-// streamingMethods are the methods that the bundled rules do not count as requests.
-var streamingMethods = []string{"Watch", "LeaseKeepAlive", "Snapshot", "RangeStream"}
-
 // record stores a member's latest metrics, together with the number of requests that we have sent
 // to the member.
 func (r *metricWindows) record(id cluster.ID, digest cluster.Digest, fromMonitor monitorRequests, fetchInterval time.Duration) {
@@ -151,6 +151,7 @@ func (r *metricWindows) record(id cluster.ID, digest cluster.Digest, fromMonitor
 	w.noteSlowRequests(&current)
 	w.last = current
 	w.latencies = w.requestLatencies()
+	w.floorWindow, w.floors = w.floorWindow.Advance(digest)
 
 	seconds, sent := current.at.Sub(w.base.at).Seconds(), current.fromMonitor-w.base.fromMonitor
 	w.methods = clientRates(w.base.methods, current.methods, sent, seconds)
@@ -228,7 +229,7 @@ func (w *metricWindow) usage() Usage {
 	return Usage{
 		Requests: rate(base.requests, last.requests), Failures: rate(base.failures, last.failures), CPU: rate(base.cpu, last.cpu),
 		Received: rate(base.received, last.received), Sent: rate(base.sent, last.sent),
-		Methods: w.methods, Versions: w.versions, RequestLatencies: w.latencies,
+		Methods: w.methods, Versions: w.versions, RequestLatencies: w.latencies, Floors: w.floors,
 		SlowWatchers:     cluster.KnownIf(w.slowWatchers.Or(0), w.slowWatchers.OK && seconds >= readingWindow.Seconds()),
 		roundTripsBefore: base.roundTrips, roundTrips: last.roundTrips,
 	}

@@ -2,11 +2,21 @@ groups:
   # etcd's own alarms, and members whose data differ.
   - name: etcd-monitor-alarms
     rules:
+      # Whether an alarm still has a series, 1 or 0, while a member responds. An alarm that names no
+      # current member loses its series when it is disarmed.
+      - record: etcd_monitor:alarm_listed
+        expr: >-
+          group by (cluster, member, alarm) (etcd_monitor_member_alarm_active)
+          or 0 * group by (cluster, member, alarm) (
+            last_over_time(etcd_monitor_member_alarm_active[1h]) and on (cluster) etcd_monitor_member_alarm_active
+          )
+
       # Every member reports all alarms in its status, so this works without a
       # quorum and after restarts. It also covers alarms that future versions of
       # etcd may add.
       # Tested in rules/tests/exporter_all_database.yml.
       - alert: EtcdAlarmActive
+        # Fires when a member reports an alarm, such as NOSPACE or CORRUPT.
         expr: |-
           # starts
           # A member reports the alarm.
@@ -20,9 +30,7 @@ groups:
           or (
             # holds
             group by (cluster, member, alarm) (ALERTS{alertname="EtcdAlarmActive",alertstate="firing"})
-            and on (cluster) etcd_monitor:cluster_unseen
-            # clears
-            unless on (cluster) (etcd_monitor_member_alarm_active unless on (cluster) etcd_monitor:namesake_unseen)
+            and on (cluster) (etcd_monitor:cluster_unseen unless on (cluster, job, instance) etcd_monitor_member_alarm_active)
           )
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: alarm_active, type: system_alarm}
@@ -45,9 +53,10 @@ groups:
 
       # Requires --collector.hash. Hashes are compared at the same revision on all
       # members, and only rarely, so the alert is kept for a while.
-      # It is also held while the cluster is unobserved or any member is down.
+      # It is also held while there is no quorum or any member is down.
       # Tested in rules/tests/exporter_all_database.yml.
       - alert: EtcdDataInconsistent
+        # Fires when the members' hashes differ at the same revision.
         expr: |-
           # starts
           # The hashes of the members differ.
@@ -55,7 +64,7 @@ groups:
           or (
             # holds
             group by (cluster) (ALERTS{alertname="EtcdDataInconsistent",alertstate="firing"})
-            and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor:unobserved or max by (cluster, member) (etcd_monitor_member_up) == 0)
+            and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor_cluster_has_quorum == 0 or max by (cluster, member) (etcd_monitor_member_up) == 0)
           )
         keep_firing_for: 30m
         labels: {severity: critical, origin: exporter, kind: data_inconsistent, type: data_consistency}

@@ -3,16 +3,12 @@ groups:
   # Tested in internal/tests/ruletest/availability_test.go.
   - name: etcd-monitor-availability
     rules:
-      # How much of the last two minutes each exporter has observed, if it still observes. It is listed for its
-      # name, and again for each namesake that it may be watching, as in etcd_monitor:namesake_has_quorum.
+      # How much of the last two minutes each exporter has observed, if it still observes. It is listed for each
+      # subject that it speaks for.
       # Unlike increase(), the subquery does not extrapolate, and lines up exporters that are scraped at different moments.
       - record: etcd_monitor:observed_seconds:2m
         expr: >-
-          group by (cluster, subject, job, instance) (
-            etcd_monitor_cluster_availability_seconds_total{status="available"}
-            or (etcd_monitor_cluster_identity or last_over_time(etcd_monitor_cluster_identity[1d]) == 0)
-            and on (cluster, subject) etcd_monitor:namesake
-          )
+          group by (cluster, subject, job, instance) (etcd_monitor:identity and on (cluster, subject) etcd_monitor:identity == 1)
           * on (cluster, job, instance) group_left () sum by (cluster, job, instance) (sum_over_time((
             irate(etcd_monitor_cluster_availability_seconds_total{status!="unobserved"}[5m]) and etcd_monitor_cluster_availability_seconds_total
           )[2m:5s])) * 5 > 0
@@ -42,7 +38,7 @@ groups:
 
       - record: etcd_monitor:availability:ratio
         expr: |-
-          # Of namesakes, the worst counts.
+          # Of several clusters with one name, the worst counts.
           min by (cluster) (
             # A confirmed quorum wins.
             etcd_monitor:best_availability:ratio == 1

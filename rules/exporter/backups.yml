@@ -5,6 +5,7 @@ groups:
   - name: etcd-monitor-backups
     rules:
       - alert: EtcdSnapshotTooOld
+        # Fires when the newest backup is older than `snapshot_max_age_seconds`.
         expr: >-
           time() - max by (cluster) (last_over_time(etcd_monitor_snapshot_last_success_timestamp_seconds[15m]))
           > on (cluster) group_left () etcd_monitor:threshold{name="snapshot_max_age_seconds"}
@@ -35,6 +36,7 @@ groups:
       # The first backup may take as long as a backup may be old, of which `for` is the last hour.
       # A location that cannot be read gets only that hour.
       - alert: EtcdSnapshotNeverTaken
+        # Fires when the backups' location cannot be read, is empty again, or has stayed empty for `snapshot_max_age_seconds`.
         expr: >-
           max by (cluster) (last_over_time(etcd_monitor_snapshots[15m])
           or last_over_time(etcd_monitor_snapshots_readable[15m]) == 0) == 0
@@ -58,6 +60,7 @@ groups:
       # Not every backup has to be tested, but one in seven must be. If there has been
       # no backup since the last test, the two alerts above fire instead.
       - alert: EtcdSnapshotUnproven
+        # Fires when no backup has passed a test restore, or none for seven times `snapshot_max_age_seconds`.
         expr: >-
           (
             max by (cluster) (last_over_time(etcd_monitor_snapshots_proven[15m])) == 0

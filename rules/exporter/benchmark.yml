@@ -25,11 +25,10 @@ groups:
           max by (cluster, benchmark, benchmark_scenario, job, slo) (
             label_replace(etcd_monitor_benchmark_slo_met, "benchmark", "$1", "type", "(.*)")
           ) == 0
-          and on (cluster, benchmark, benchmark_scenario, job) (
-            etcd_monitor:benchmark_job_age_seconds
-            < on (cluster, benchmark, benchmark_scenario, job) (etcd_monitor:benchmark_job_age_limit_seconds or etcd_monitor:benchmark_job_age_seconds * 0 + 86400)
-          )
+          and on (cluster, benchmark, benchmark_scenario, job) etcd_monitor:benchmark_job_age_seconds
+          < (etcd_monitor:benchmark_job_age_limit_seconds or etcd_monitor:benchmark_job_age_seconds * 0 + 86400)
       - alert: EtcdBenchmarkSLOViolated
+        # Fires when a recent benchmark has missed an objective.
         expr: max by (cluster, benchmark, benchmark_scenario, slo) (etcd_monitor:benchmark_job_slo_missed)
         labels: {severity: warning, origin: exporter, kind: benchmark_slo_violated, type: benchmark}
         annotations:
@@ -50,13 +49,14 @@ groups:
       # Only for benchmarks that run at a known interval. A single failure, which comes one interval
       # after the last success, is tolerated. If no success is known, the first failure counts.
       - alert: EtcdBenchmarkFailing
+        # Fires when a scheduled benchmark has failed twice, or has never succeeded.
         expr: >-
           max by (cluster, benchmark, benchmark_scenario) (label_replace(
             (max by (cluster, type, benchmark_scenario, job) (etcd_monitor_benchmark_last_run_success) == 0)
-            unless on (cluster, type, benchmark_scenario, job) (
+            unless (
               max by (cluster, type, benchmark_scenario, job) (etcd_monitor_benchmark_last_run_timestamp_seconds)
-              - on (cluster, type, benchmark_scenario, job) max by (cluster, type, benchmark_scenario, job) (etcd_monitor_benchmark_last_success_timestamp_seconds)
-              < on (cluster, type, benchmark_scenario, job) 1.5 * max by (cluster, type, benchmark_scenario, job) (etcd_monitor_benchmark_expected_interval_seconds)
+              - max by (cluster, type, benchmark_scenario, job) (etcd_monitor_benchmark_last_success_timestamp_seconds)
+              < 1.5 * max by (cluster, type, benchmark_scenario, job) (etcd_monitor_benchmark_expected_interval_seconds)
             ), "benchmark", "$1", "type", "(.*)"
           ) and on (cluster, benchmark, benchmark_scenario, job) etcd_monitor:benchmark_job_age_limit_seconds)
         for: 5m
@@ -77,9 +77,10 @@ groups:
       # Only for benchmarks that run at a known interval. This compares two clocks, which
       # matters only for runs minutes apart.
       - alert: EtcdBenchmarkStale
+        # Fires when a scheduled benchmark has not run for twice its interval.
         expr: >-
           max by (cluster, benchmark, benchmark_scenario) (
-            etcd_monitor:benchmark_job_age_seconds > on (cluster, benchmark, benchmark_scenario, job) etcd_monitor:benchmark_job_age_limit_seconds
+            etcd_monitor:benchmark_job_age_seconds > etcd_monitor:benchmark_job_age_limit_seconds
           )
         for: 5m
         labels: {severity: warning, origin: exporter, kind: benchmark_stale, type: benchmark}
@@ -99,6 +100,7 @@ groups:
       # From the Pushgateway's own metrics: it records when it last rejected a push. A job with
       # another name is recognised by the results that it has pushed before.
       - alert: EtcdBenchmarkPushFailing
+        # Fires when the Pushgateway has rejected the latest push.
         expr: >-
           max by (cluster, benchmark, benchmark_scenario) (
             label_replace(

@@ -22,6 +22,7 @@ groups:
       # this one does not start, but it does continue if it is already firing.
       # `make generate` copies the codes from the catalogue of checks.
       - alert: EtcdFindingPersists
+        # Fires when a check reports a warning that no other alert covers.
         expr: >-
           group by (cluster, code, member) (last_over_time(etcd_monitor_cluster_finding{
             severity="warning",
@@ -52,6 +53,7 @@ groups:
       # `for`. A pending cause counts only for its first twelve minutes. Otherwise one that never
       # fires could mute warnings for ever.
       - alert: EtcdFaultKnown
+        # Fires when another alert is firing, or was in the last seven minutes.
         expr: >-
           group by (cluster, member, kind, alarm, fault_severity) (label_replace(
             last_over_time(ALERTS{alertname=~"Etcd.+",origin="exporter",severity!="none",type!="monitoring",alertstate="firing"}[7m])

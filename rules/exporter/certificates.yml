@@ -6,6 +6,7 @@ groups:
       # The range equals that of the page. Otherwise this warning would be sent when the page ends
       # and stops muting it.
       - alert: EtcdCertificateExpiring
+        # Fires when a certificate expires within `certificate_warning_seconds`.
         expr: >-
           min by (cluster, endpoint, file, subject) (label_replace(label_join(
             last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[12m])
@@ -28,6 +29,7 @@ groups:
       # removed.
       # Tested in rules/tests/exporter_certificates.yml.
       - alert: EtcdCertificateExpiring
+        # Fires when a certificate expires within `certificate_critical_seconds`.
         expr: |-
           # starts
           # The time left is below the critical limit.

@@ -5,62 +5,33 @@ groups:
   # directly.
   - name: etcd-monitor-disk
     rules:
-      # According to etcd's documentation, 10 ms is healthy. 0.1 s is the heartbeat
-      # interval, 0.5 s half the election timeout. An idle member has too few
-      # samples for a percentile. Only histogram_count() could count the samples of a
-      # native histogram, and vmalert does not start with that function. Proposals are
-      # counted instead, because they cause the syncs and commits.
+      # According to etcd's documentation, 10 ms is healthy. 0.1 s is the heartbeat interval, 0.5 s half the
+      # election timeout. A page depends on this percentile, so Prometheus keeps its window: the exporter's
+      # would be empty after a restart.
       - record: etcd_monitor:wal_fsync_seconds:p99
         expr: >-
-          (
-            histogram_quantile(0.99, sum by (cluster, member, le) (rate(etcd_monitor_member_wal_fsync_duration_seconds_bucket[5m])))
-            or histogram_quantile(0.99, sum by (cluster, member) (rate(etcd_monitor_member_wal_fsync_duration_seconds[5m])))
+          histogram_quantile(0.99, sum by (cluster, member, le) (rate(etcd_monitor_member_wal_fsync_duration_seconds_bucket[5m]))) >= 0
+          or histogram_quantile(0.99, sum by (cluster, member) (rate(etcd_monitor_member_wal_fsync_duration_seconds[5m]))) >= 0
+
+      # etcd's buckets double from 1 ms, and interpolation would turn syncs of 65 ms into 127 ms. So this is the
+      # bottom of the percentile's bucket, or the exporter's lower bound if that lies in the bucket.
+      # An idle member has too few samples for a percentile. vmalert cannot count those of a native histogram,
+      # so the proposals that cause them are counted instead.
+      - record: etcd_monitor:wal_fsync_seconds:p99_floor
+        expr: >-
+          max by (cluster, member) (
+            0.001 * 2 ^ (ceil(log2(etcd_monitor:wal_fsync_seconds:p99 / 0.001)) - 1)
+            or last_over_time(etcd_monitor_member_wal_fsync_p99_floor_seconds[3m])
+            <= on (cluster, member) group_left () 0.001 * 2 ^ ceil(log2(etcd_monitor:wal_fsync_seconds:p99 / 0.001))
           )
           unless on (cluster, member) (
             max by (cluster, member) (rate(etcd_monitor_member_wal_fsync_duration_seconds_count[5m]))
             or max by (cluster, member) (rate(etcd_monitor_member_proposals_committed[5m]))
           ) < 0.1
-      - record: etcd_monitor:backend_commit_seconds:p99
-        expr: >-
-          (
-            histogram_quantile(0.99, sum by (cluster, member, le) (rate(etcd_monitor_member_backend_commit_duration_seconds_bucket[5m])))
-            or histogram_quantile(0.99, sum by (cluster, member) (rate(etcd_monitor_member_backend_commit_duration_seconds[5m])))
-          )
-          unless on (cluster, member) (
-            max by (cluster, member) (rate(etcd_monitor_member_backend_commit_duration_seconds_count[5m]))
-            or max by (cluster, member) (rate(etcd_monitor_member_proposals_committed[5m]))
-          ) < 0.1
-
-      # etcd's buckets double from 1 ms, and interpolation would turn syncs of 65 ms into 127 ms. So
-      # this is the highest of three lower bounds: the bottom of the percentile's bucket, the mean,
-      # and the bound that the exporter reports. The last two count only if they lie in that bucket.
-      - record: etcd_monitor:wal_fsync_seconds:p99_floor
-        expr: >-
-          max by (cluster, member) (
-            0.001 * 2 ^ (ceil(log2(etcd_monitor:wal_fsync_seconds:p99 / 0.001)) - 1)
-            or label_replace(
-              sum by (cluster, member) (rate(etcd_monitor_member_wal_fsync_duration_seconds_sum[5m]))
-              / sum by (cluster, member) (rate(etcd_monitor_member_wal_fsync_duration_seconds_count[5m]))
-              <= on (cluster, member) etcd_monitor:wal_fsync_seconds:p99
-            , "source", "mean", "", "")
-            or last_over_time(etcd_monitor_member_wal_fsync_p99_floor_seconds[3m])
-            <= on (cluster, member) group_left () 0.001 * 2 ^ ceil(log2(etcd_monitor:wal_fsync_seconds:p99 / 0.001))
-          )
-      - record: etcd_monitor:backend_commit_seconds:p99_floor
-        expr: >-
-          max by (cluster, member) (
-            0.001 * 2 ^ (ceil(log2(etcd_monitor:backend_commit_seconds:p99 / 0.001)) - 1)
-            or label_replace(
-              sum by (cluster, member) (rate(etcd_monitor_member_backend_commit_duration_seconds_sum[5m]))
-              / sum by (cluster, member) (rate(etcd_monitor_member_backend_commit_duration_seconds_count[5m]))
-              <= on (cluster, member) etcd_monitor:backend_commit_seconds:p99
-            , "source", "mean", "", "")
-            or last_over_time(etcd_monitor_member_backend_commit_p99_floor_seconds[3m])
-            <= on (cluster, member) group_left () 0.001 * 2 ^ ceil(log2(etcd_monitor:backend_commit_seconds:p99 / 0.001))
-          )
 
       # A process that gets no CPU time measures slow syncs too, so the texts do not blame the disk.
       - alert: EtcdWALFsyncSlow
+        # Fires when the 99th percentile of WAL syncs reaches `wal_fsync_p99_seconds_warning`.
         expr: >-
           etcd_monitor:wal_fsync_seconds:p99_floor
           >= on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_warning"}
@@ -116,12 +87,12 @@ groups:
           group by (cluster, member) (
             last_over_time(etcd_monitor:member_unseen[5m])
             or max_over_time(etcd_monitor_member_proposals_pending[5m]) > 0
-            or histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds_bucket[5m])) > 1
-            or histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds[5m])) > 1
+            or etcd_monitor:wal_fsync_seconds:p99 > 1
           )
 
       # Tested in rules/tests/exporter_disk.yml and exporter_all_unseen.yml.
       - alert: EtcdWALFsyncSlow
+        # Fires when the 99th percentile of WAL syncs reaches `wal_fsync_p99_seconds_critical` for four minutes, or while the probes are slow too.
         expr: |-
           # starts
           (
@@ -134,7 +105,7 @@ groups:
             0 * group by (cluster, member) (ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"})
             and on (cluster, member) etcd_monitor:wal_fsync_unseen
             # clears
-            unless on (cluster, member) etcd_monitor:wal_fsync_seconds:critical == 0
+            unless on (cluster, member) (etcd_monitor:wal_fsync_seconds:critical == 0 unless on (cluster) etcd_monitor:cluster_unseen)
           )
         for: 1m
         labels: {severity: critical, origin: exporter, kind: wal_fsync_slow, type: high_latency}
@@ -154,6 +125,7 @@ groups:
       # Three stalls in an hour, counted like the changes in EtcdLeaderFlapping. VictoriaMetrics
       # counts the first sample as a change, so causes that never occurred must be excluded.
       - alert: EtcdMemberStalling
+        # Fires when a member stalls three times in an hour.
         expr: >-
           max by (cluster, member) (sum without (cause) (
             last_over_time(etcd_monitor_member_stalls_total[1h]) - min_over_time(etcd_monitor_member_stalls_total[1h])
@@ -178,11 +150,11 @@ groups:
 
       # A defragmentation counts as one long commit.
       - alert: EtcdBackendCommitSlow
+        # Fires when the 99th percentile of commits reaches `backend_commit_p99_seconds`, without a recent defragmentation.
         expr: >-
-          etcd_monitor:backend_commit_seconds:p99_floor
+          max by (cluster, member) (last_over_time(etcd_monitor_member_backend_commit_p99_floor_seconds[3m]))
           >= on (cluster) group_left () etcd_monitor:threshold{name="backend_commit_p99_seconds"}
-          unless on (cluster, member)
-          max by (cluster, member) (max_over_time(etcd_monitor_member_defrag_inflight[10m])) == 1
+          unless on (cluster, member) max_over_time(etcd_monitor_member_defrag_inflight[10m]) == 1
         for: 10m
         labels: {severity: warning, origin: exporter, kind: backend_commit_slow, type: high_latency}
         annotations:
@@ -197,25 +169,16 @@ groups:
           runbook_url: ${runbook_url}
           dashboard_url: ${cluster_dashboard}
 
-      # Members probe their peers even without traffic. Half of the samples include setting up a
-      # connection, with DNS and TLS, so the lower quartile is the median of those that measure the
-      # network. Only the lower bound of its bucket is certain; buckets double from 0.1 ms. For a
-      # removed peer the quantile is NaN, which never reaches the limit.
-      # Members report a moving average, in which each probe (one every 4 s) weighs an eighth. Even a
-      # probe that hung for an hour fades from it within five minutes, and `for` is longer than that.
+      # Members probe their peers even without traffic. They report a moving average, in which each probe
+      # (one every 4 s) weighs an eighth. Even a probe that hung for an hour fades from it within five
+      # minutes, and `for` is longer than that.
       # keep_firing_for lasts until the fault has left the ranges of the alerts that this one mutes.
       # A read through a follower takes two round trips, so a raised latency limit allows for longer ones.
-      # The limit's series can end before the range is empty, and then 0 stands in for it.
       - alert: EtcdPeerRoundTripSlow
+        # Fires when three in four round trips to a peer exceed both 150 ms and half of `max_latency_ms`.
         expr: >-
-          0.0001 * 2 ^ (ceil(log2((
-            histogram_quantile(0.25, sum by (cluster, member, peer, le) (rate(etcd_monitor_member_peer_round_trip_duration_seconds_bucket[5m])))
-            or histogram_quantile(0.25, sum by (cluster, member, peer) (rate(etcd_monitor_member_peer_round_trip_duration_seconds[5m])))
-          ) / 0.0001)) - 1) >= 0.15
-          >= on (cluster) group_left () (
-            etcd_monitor:threshold{name="max_latency_seconds"} / 2 or on (cluster) 0 * group by (cluster)
-            (last_over_time(etcd_monitor_member_peer_round_trip_duration_seconds_bucket{le="+Inf"}[5m]) or last_over_time(etcd_monitor_member_peer_round_trip_duration_seconds[5m]))
-          )
+          max by (cluster, member, peer) (last_over_time(etcd_monitor_member_peer_round_trip_p25_floor_seconds[3m])) >= 0.15
+          >= on (cluster) group_left () etcd_monitor:threshold{name="max_latency_seconds"} / 2
         for: 6m
         keep_firing_for: 6m
         labels: {severity: warning, origin: exporter, kind: peer_round_trip_slow, type: high_latency}
@@ -235,6 +198,7 @@ groups:
       # Expected, and never sent to anyone: Alertmanager uses it to mute other
       # alerts for the same member.
       - alert: EtcdDefragRunning
+        # Fires when a member is being defragmented.
         expr: max by (cluster, member) (etcd_monitor_member_defrag_inflight) == 1
         labels: {severity: none, origin: exporter, kind: defrag_running, type: disk_usage}
         annotations:

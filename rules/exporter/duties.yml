@@ -5,6 +5,7 @@ groups:
       # The stored history, which survives a restart of the exporter. These series exist
       # only if it is written to a database.
       - alert: EtcdMonitorStorageFailing
+        # Fires when writes to the history fail.
         expr: >-
           etcd_monitor:exporter_audience and on (job, instance) last_over_time(etcd_monitor_storage_up[3m]) == 0
           or on (job, instance) group by (job, instance) (last_over_time(etcd_monitor_storage_up[3m]) == 0)
@@ -23,6 +24,7 @@ groups:
           dashboard_url: /d/etcd-monitor-cluster
 
       - alert: EtcdMonitorStorageDropping
+        # Fires when rows of history were dropped in the last 15 minutes.
         expr: >-
           0 * etcd_monitor:exporter_audience and on (job, instance) increase(etcd_monitor_storage_dropped_rows_total[15m]) > 0
           or on (job, instance) sum by (job, instance) (max by (job, instance, kind) (increase(etcd_monitor_storage_dropped_rows_total[15m]))) > 0
@@ -40,6 +42,7 @@ groups:
 
       # 512 MiB last for a day or more, even with a hundred clusters.
       - alert: EtcdMonitorStorageNearlyFull
+        # Fires when less than 512 MiB is free on the history's disk.
         expr: >-
           0 * etcd_monitor:exporter_audience and on (job, instance) last_over_time(etcd_monitor_storage_free_bytes[3m]) < 536870912
           or on (job, instance) min by (job, instance) (last_over_time(etcd_monitor_storage_free_bytes[3m])) < 536870912
@@ -61,6 +64,7 @@ groups:
       # A remediation policy whose conditions are met, and which nothing is blocking.
       # These series exist only if remediation is enabled.
       - alert: EtcdRemedyProposed
+        # Fires when a policy proposes a remedy.
         expr: max by (cluster, policy) (etcd_monitor_remedy_proposed or last_over_time(etcd_monitor_remedy_proposed[1m])) == 1
         for: 5m
         keep_firing_for: 3m
@@ -78,6 +82,7 @@ groups:
 
       # The policy tries again after a pause, but not for ever.
       - alert: EtcdRemedyFailed
+        # Fires when a policy's last remedy has failed.
         expr: max by (cluster, policy) (etcd_monitor_remedy_failed) == 1
         keep_firing_for: 5m
         labels: {severity: warning, origin: exporter, kind: remedy_failed, type: monitoring}
@@ -94,6 +99,7 @@ groups:
 
       # The exporter has waited for 15 minutes already.
       - alert: EtcdLockLeftBehind
+        # Fires when an operation has held the lock for 15 minutes.
         expr: max by (cluster) (etcd_monitor_operation_lock_left_behind) == 1
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: lock_left_behind, type: monitoring}

@@ -21,23 +21,6 @@ groups:
       - record: etcd_monitor:db_data_burst_ratio
         expr: etcd_monitor:db_data_ratio - min_over_time(etcd_monitor:db_data_ratio[8m])
 
-      # Slow growth: the fraction of the quota that the data will take in a day if that is over 1,
-      # otherwise 0. The conditions exclude a cluster that was just filled.
-      # Tested in rules/tests/exporter_all_history.yml and exporter_all_mixin.yml.
-      - record: etcd_monitor:db_overflow_ratio
-        expr: |-
-          (
-            # The trends over two and six hours both exceed the quota.
-            predict_linear(etcd_monitor:db_in_use_bytes[2h], 86400) / last_over_time(etcd_monitor:db_quota_bytes[5m]) > 1
-            and predict_linear(etcd_monitor:db_in_use_bytes[6h], 86400) > last_over_time(etcd_monitor:db_quota_bytes[5m])
-            # There are three hours of history, and enough data.
-            and last_over_time(etcd_monitor:db_in_use_bytes[10m] offset 3h)
-            and etcd_monitor:db_data_ratio > 0.3
-            # If the file is smaller than the data was, the trend predates a repair.
-            unless etcd_monitor:db_size_bytes < 0.9 * max_over_time(etcd_monitor:db_in_use_bytes[2h])
-          )
-          or 0 * etcd_monitor:db_data_ratio
-
       # Fast growth: the seconds left until the quota is reached. In each branch, the first condition
       # is the forecast. The second subtracts the largest burst from the growth over a longer range,
       # which cancels out a single import or snapshot. The remaining growth must be significant
@@ -85,22 +68,8 @@ groups:
             or (1 - etcd_monitor:db_data_ratio) / (deriv(etcd_monitor:db_data_ratio[30m]) > 0) < 6 * 3600
           )
           and (
-            (
-              (
-                # It begins with fast growth, or after half an hour of slow growth.
-                etcd_monitor:db_fast_fill_seconds
-                or (
-                  min_over_time(etcd_monitor:db_overflow_ratio[30m1s]) > 0
-                  # Slow growth is ignored if one burst explains it.
-                  unless max_over_time(etcd_monitor:db_data_burst_ratio[2h])
-                    > 0.9 * (max_over_time(etcd_monitor:db_data_ratio[2h]) - min_over_time(etcd_monitor:db_data_ratio[6h]))
-                  # Below half the quota, it is ignored after any large burst.
-                  unless (max_over_time(etcd_monitor:db_data_burst_ratio[2h]) > 0.03 and etcd_monitor:db_data_ratio < 0.5)
-                )
-              )
-              # It does not begin if the file is already full.
-              unless etcd_monitor:db_file_ratio > 0.98
-            )
+            # It begins with fast or slow growth, unless the file is already full.
+            ((etcd_monitor:db_fast_fill_seconds or etcd_monitor:db_slow_growth) unless etcd_monitor:db_file_ratio > 0.98)
             # It continues until the file shrinks.
             or (etcd_monitor:db_filling_seconds unless etcd_monitor:db_file_ratio < 0.9 * max_over_time(etcd_monitor:db_file_ratio[8m]))
           )
@@ -111,23 +80,11 @@ groups:
           max_over_time(etcd_monitor:db_data_burst_ratio[5m]) < max_over_time(etcd_monitor:db_data_burst_ratio[2h]) / 5
           and etcd_monitor:db_file_burst_ratio == 0
 
-      # The growth has paused, and most of it was compacted away. The file keeps its size, so it still
-      # yields a forecast. That series is left running, so that new growth alerts at once.
-      # Tested in rules/tests/exporter_growth_filling.yml.
-      - record: etcd_monitor:db_growth_undone
-        expr: |-
-          etcd_monitor:db_growth_paused
-          and etcd_monitor:db_data_ratio < 0.9 * max_over_time(etcd_monitor:db_data_ratio[2h])
-          and etcd_monitor:db_data_ratio < (min_over_time(etcd_monitor:db_data_ratio[2h]) + etcd_monitor:db_file_ratio) / 2
-          # The quota applies to the file.
-          and etcd_monitor:db_file_ratio <= 0.95
-          # Regular batches have been leaving more and more data behind.
-          unless min_over_time(etcd_monitor:db_data_ratio[2h]) - min_over_time(etcd_monitor:db_data_ratio[6h]) > (1 - etcd_monitor:db_data_ratio) / 48
-
       # While the file is growing, the value is the exporter's own forecast, which the page and the
       # dashboards also show.
       # Tested in rules/tests/exporter_growth.yml and exporter_growth_filling.yml.
       - alert: EtcdDatabaseFillingUp
+        # Fires when fast growth will reach the quota within two hours, or steady growth within a day.
         expr: |-
           round(
             # The forecast of the exporter is preferred if it is under two days.
@@ -137,7 +94,8 @@ groups:
             )
             or max by (cluster, member) (etcd_monitor:db_filling_seconds)
           , 60)
-          unless on (cluster, member) etcd_monitor:db_growth_undone
+          # The forecast is left running after a compaction, so that new growth alerts at once.
+          unless on (cluster, member) (etcd_monitor:db_growth_paused and etcd_monitor:db_growth_compacted)
         labels: {severity: warning, origin: exporter, kind: database_filling_up, type: disk_usage}
         annotations:
           summary: 'The database on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is filling up.'
@@ -179,11 +137,12 @@ groups:
             # Little time was left just now, as between two batches of writes.
             etcd_monitor:db_file_ratio > 0.5
             and (last_over_time(etcd_monitor:db_seconds_left[6m]) or min_over_time(etcd_monitor:db_filling_seconds[6m]) < 15 * 60)
-            unless etcd_monitor:db_growth_undone
+            unless (etcd_monitor:db_growth_paused and etcd_monitor:db_growth_compacted)
           )
 
       # Tested in rules/tests/exporter_growth_filling.yml.
       - alert: EtcdDatabaseFillingUp
+        # Fires when a growing file above half its quota will reach it within 15 minutes.
         expr: |-
           # starts
           min by (cluster, member) (etcd_monitor:db_seconds_left)
@@ -193,7 +152,7 @@ groups:
             and on (cluster, member) (last_over_time(etcd_monitor:member_unseen[3m]) or etcd_monitor:db_file_ratio)
             # clears
             # The file is measured and is out of danger.
-            unless on (cluster, member) (etcd_monitor:db_file_ratio unless etcd_monitor:db_endangered)
+            unless on (cluster, member) (etcd_monitor:db_file_ratio unless etcd_monitor:db_endangered unless on (cluster) etcd_monitor:cluster_unseen)
           )
         labels: {severity: critical, origin: exporter, kind: database_filling_up, type: disk_usage}
         annotations:
@@ -208,3 +167,45 @@ groups:
           run_on: the exporter's host, as root
           runbook_url: ${runbook_url}
           dashboard_url: ${cluster_dashboard}
+
+  # Growth over hours.
+  - name: etcd-monitor-growth-trends
+    interval: 1m
+    rules:
+      # Slow growth: the fraction of the quota that the data will take in a day if that is over 1,
+      # otherwise 0. The conditions exclude a cluster that was just filled.
+      # Tested in rules/tests/exporter_all_history.yml and exporter_all_mixin.yml.
+      - record: etcd_monitor:db_overflow_ratio
+        expr: |-
+          (
+            # The trends over two and six hours both exceed the quota.
+            predict_linear(etcd_monitor:db_in_use_bytes[2h], 86400) / last_over_time(etcd_monitor:db_quota_bytes[5m]) > 1
+            and predict_linear(etcd_monitor:db_in_use_bytes[6h], 86400) > last_over_time(etcd_monitor:db_quota_bytes[5m])
+            # There are three hours of history, and enough data.
+            and last_over_time(etcd_monitor:db_in_use_bytes[10m] offset 3h)
+            and etcd_monitor:db_data_ratio > 0.3
+            # If the file is smaller than the data was, the trend predates a repair.
+            unless etcd_monitor:db_size_bytes < 0.9 * max_over_time(etcd_monitor:db_in_use_bytes[2h])
+          )
+          or 0 * etcd_monitor:db_data_ratio
+
+      # Slow growth that has lasted for half an hour.
+      - record: etcd_monitor:db_slow_growth
+        expr: |-
+          min_over_time(etcd_monitor:db_overflow_ratio[30m1s]) > 0
+          # It is ignored if one burst explains it.
+          unless max_over_time(etcd_monitor:db_data_burst_ratio[2h])
+            > 0.9 * (max_over_time(etcd_monitor:db_data_ratio[2h]) - min_over_time(etcd_monitor:db_data_ratio[6h]))
+          # Below half the quota, it is ignored after any large burst.
+          unless (max_over_time(etcd_monitor:db_data_burst_ratio[2h]) > 0.03 and etcd_monitor:db_data_ratio < 0.5)
+
+      # Most of the growth was compacted away. The file keeps its size, so it still yields a forecast.
+      # Tested in rules/tests/exporter_growth_filling.yml.
+      - record: etcd_monitor:db_growth_compacted
+        expr: |-
+          etcd_monitor:db_data_ratio < 0.9 * max_over_time(etcd_monitor:db_data_ratio[2h])
+          and etcd_monitor:db_data_ratio < (min_over_time(etcd_monitor:db_data_ratio[2h]) + etcd_monitor:db_file_ratio) / 2
+          # The quota applies to the file.
+          and etcd_monitor:db_file_ratio <= 0.95
+          # Regular batches have been leaving more and more data behind.
+          unless min_over_time(etcd_monitor:db_data_ratio[2h]) - min_over_time(etcd_monitor:db_data_ratio[6h]) > (1 - etcd_monitor:db_data_ratio) / 48

@@ -6,7 +6,7 @@ groups:
       # exports some. A disabled collector has no success metric, and so is not checked. Clusters
       # that the exporter has only just begun to monitor, or cannot read, are excluded.
       - record: etcd_monitor:metrics_missing
-        expr: >-
+        expr: |-
           group by (cluster, job, instance, missing) (
             label_replace(
               etcd_monitor_cluster_up
@@ -37,10 +37,6 @@ groups:
               unless on (cluster, job, instance) etcd_monitor_member_revision
             , "missing", "etcd_monitor_member_revision", "", "")
             or label_replace(
-              etcd_monitor_scrape_collector_success{collector="thresholds"} == 1
-              unless on (cluster, job, instance) etcd_monitor_threshold{name="max_latency_seconds"}
-            , "missing", "etcd_monitor_threshold", "", "")
-            or label_replace(
               etcd_monitor_scrape_collector_success{collector="probes"} == 1
               unless on (cluster, job, instance) (
                 etcd_monitor_probe_duration_seconds_bucket{le="+Inf"}
@@ -56,6 +52,17 @@ groups:
                 or etcd_monitor_cluster_blind_spot{subject="member_metrics"}
               )
             , "missing", "etcd_monitor_member_wal_fsync_duration_seconds_bucket", "", "")
+            # Pages need the limits, so these are missed even if their collector is disabled.
+            or label_replace(
+              etcd_monitor_cluster_up unless on (cluster, job, instance) etcd_monitor_threshold{name="max_latency_seconds"}
+            , "missing", "etcd_monitor_threshold", "", "")
+            # An exporter or a filter that is older than the rules lacks these.
+            or label_replace(etcd_monitor_member_up unless etcd_monitor_member_down, "missing", "etcd_monitor_member_down", "", "")
+            or label_replace(etcd_monitor_probes_answered_total unless etcd_monitor_probes_slow_total, "missing", "etcd_monitor_probes_slow_total", "", "")
+            or label_replace(
+              etcd_monitor_member_grpc_requests_total{method="Range",code="OK"}
+              unless on (cluster, job, instance) (etcd_monitor_member_requests_total and etcd_monitor_member_request_errors_total)
+            , "missing", "etcd_monitor_member_requests_total", "", "")
           )
           and on (cluster, job, instance) (etcd_monitor_cluster_up offset 5m or etcd_monitor_scrape_duration_seconds offset 5m)
           unless on (cluster, job, instance) (
@@ -66,6 +73,7 @@ groups:
 
       # The range bridges failed scrapes.
       - alert: EtcdMetricsMissing
+        # Fires when Prometheus lacks a metric that alerts need.
         expr: >-
           group by (cluster, missing) (last_over_time(etcd_monitor:metrics_missing[5m]))
         for: 15m
@@ -73,23 +81,13 @@ groups:
         annotations:
           summary: 'Some alerts for etcd cluster {{ $labels.cluster }} cannot fire, because metrics are missing.'
           description: >-
-            Prometheus has no {{ $labels.missing }} for {{ $labels.cluster }}, although its collector is enabled. A filter
-            is probably dropping it and related metrics.
+            Prometheus has no {{ $labels.missing }} for {{ $labels.cluster }}. A filter may be dropping it and related
+            metrics, {{ if eq $labels.missing "etcd_monitor_threshold" }}or the thresholds collector is disabled{{ else }}or the exporter is older than the rules{{ end }}.
           resolved: 'The alerts for etcd cluster {{ $labels.cluster }} were missing the {{ $labels.missing }} metric.'
           command: etcd-monitor check prometheus http://localhost:9090
           run_on: the Prometheus host
           runbook_url: ${runbook_url}
           dashboard_url: ${cluster_dashboard}
-
-      # Whether an alarm still has a series, 1 or 0, while a member responds. An alarm that names no
-      # current member loses its series when it is disarmed. The PrometheusRule that contains
-      # EtcdAlarmActive has no room for this rule.
-      - record: etcd_monitor:alarm_listed
-        expr: >-
-          group by (cluster, member, alarm) (etcd_monitor_member_alarm_active)
-          or 0 * group by (cluster, member, alarm) (
-            last_over_time(etcd_monitor_member_alarm_active[1h]) and on (cluster) etcd_monitor_member_alarm_active
-          )
 
       # With one scrape of /probe for each cluster, an exporter and its clusters are separate targets,
       # and no label connects them. These are the clusters' targets, until an hour after their removal.
@@ -111,6 +109,7 @@ groups:
       # by the name, or by other /probe targets that have responded.
       # EtcdMonitorDown covers exporters and /probe targets that were up before, and the case that there is none at all.
       - alert: EtcdMonitorNeverUp
+        # Fires when an exporter's target fails, and has never responded.
         expr: >-
           max by (job, instance) (
             up{job=~".*etcd-monitor([^a-z].*)?", job!~".*etcd-monitor-(operator|benchmark).*", via!="proxy"}
@@ -133,6 +132,7 @@ groups:
 
       # A round includes a linearizable read, so a raised latency limit allows for longer rounds.
       - alert: EtcdMonitorScrapeSlow
+        # Fires when each round in five minutes takes over a second, and over 1.5 times `max_latency_ms`.
         expr: >-
           max by (cluster) (min_over_time(etcd_monitor_scrape_duration_seconds[5m])) > 1
           unless max by (cluster) (min_over_time(etcd_monitor_scrape_duration_seconds[5m]))
@@ -154,6 +154,7 @@ groups:
       # A dead man's switch: it always fires. If it stops arriving, Prometheus,
       # Alertmanager or the connection between them is broken.
       - alert: EtcdMonitorWatchdog
+        # Fires when Prometheus evaluates the rules.
         expr: vector(1)
         labels: {severity: none, origin: exporter, kind: watchdog, type: monitoring}
         annotations:

@@ -5,6 +5,7 @@ groups:
   - name: etcd-monitor-keys
     rules:
       - alert: EtcdKeysFell
+        # Fires when at least `keys_fall_ratio` of the keys, and `keys_fall_min` of them, have vanished within minutes.
         expr: max by (cluster) (max_over_time(etcd_monitor_cluster_keys_fell[45m])) > 0
         labels: {severity: warning, origin: exporter, kind: keys_fell, type: data_consistency}
         annotations:

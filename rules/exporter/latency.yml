@@ -2,72 +2,6 @@ groups:
   # Latency and availability as measured by the exporter's probes: about one read of
   # each kind per second and member, plus writes if they are enabled. Probes run
   # even when clients are idle, so there is always data.
-  - name: etcd-monitor-latency-bounds # Mimir and Grafana Cloud accept at most 20 rules in a group
-    rules:
-      # The histogram bucket that represents max_latency_seconds: the smallest bound
-      # that is not below it, or else the last. Prometheus 2 writes whole numbers as 1,
-      # Prometheus 3 as 1.0.
-      - record: etcd_monitor:latency_bound
-        expr: max by (cluster) (etcd_monitor:threshold{name="max_latency_seconds"} <= 0.0005)
-        labels: {le: "0.0005"}
-      - record: etcd_monitor:latency_bound
-        expr: max by (cluster) (0.0005 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.001)
-        labels: {le: "0.001"}
-      - record: etcd_monitor:latency_bound
-        expr: max by (cluster) (0.001 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.002)
-        labels: {le: "0.002"}
-      - record: etcd_monitor:latency_bound
-        expr: max by (cluster) (0.002 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.0025)
-        labels: {le: "0.0025"}
-      - record: etcd_monitor:latency_bound
-        expr: max by (cluster) (0.0025 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.005)
-        labels: {le: "0.005"}
-      - record: etcd_monitor:latency_bound
-        expr: max by (cluster) (0.005 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.01)
-        labels: {le: "0.01"}
-      - record: etcd_monitor:latency_bound
-        expr: max by (cluster) (0.01 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.02)
-        labels: {le: "0.02"}
-      - record: etcd_monitor:latency_bound
-        expr: max by (cluster) (0.02 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.025)
-        labels: {le: "0.025"}
-      - record: etcd_monitor:latency_bound
-        expr: max by (cluster) (0.025 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.05)
-        labels: {le: "0.05"}
-      - record: etcd_monitor:latency_bound
-        expr: max by (cluster) (0.05 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.1)
-        labels: {le: "0.1"}
-      - record: etcd_monitor:latency_bound
-        expr: max by (cluster) (0.1 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.2)
-        labels: {le: "0.2"}
-      - record: etcd_monitor:latency_bound
-        expr: max by (cluster) (0.2 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.25)
-        labels: {le: "0.25"}
-      - record: etcd_monitor:latency_bound
-        expr: max by (cluster) (0.25 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.5)
-        labels: {le: "0.5"}
-      - record: etcd_monitor:latency_bound
-        expr: max by (cluster) (0.5 < etcd_monitor:threshold{name="max_latency_seconds"} <= 1)
-        labels: {le: "1"}
-      - record: etcd_monitor:latency_bound
-        expr: max by (cluster) (0.5 < etcd_monitor:threshold{name="max_latency_seconds"} <= 1)
-        labels: {le: "1.0"}
-      - record: etcd_monitor:latency_bound
-        expr: max by (cluster) (1 < etcd_monitor:threshold{name="max_latency_seconds"} <= 2)
-        labels: {le: "2"}
-      - record: etcd_monitor:latency_bound
-        expr: max by (cluster) (1 < etcd_monitor:threshold{name="max_latency_seconds"} <= 2)
-        labels: {le: "2.0"}
-      - record: etcd_monitor:latency_bound
-        expr: max by (cluster) (2 < etcd_monitor:threshold{name="max_latency_seconds"} <= 2.5)
-        labels: {le: "2.5"}
-      - record: etcd_monitor:latency_bound
-        expr: max by (cluster) (2.5 < etcd_monitor:threshold{name="max_latency_seconds"})
-        labels: {le: "5"}
-      - record: etcd_monitor:latency_bound
-        expr: max by (cluster) (2.5 < etcd_monitor:threshold{name="max_latency_seconds"})
-        labels: {le: "5.0"}
-
   - name: etcd-monitor-probes
     rules:
       # The second operand is for a Prometheus that stores only native histograms.
@@ -77,76 +11,8 @@ groups:
           or histogram_quantile(0.99, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
       - record: etcd_monitor:probes_answered:rate5m
         expr: sum by (cluster, member, op) (rate(etcd_monitor_probes_answered_total[5m]))
-      # Probes that were answered too late. Timeouts count as failed instead, even if they were
-      # shorter than the limit, which is why the difference can be negative.
-      # histogram_fraction() needs a literal number as its bound, so each bound is spelled
-      # out. Without probes, the fraction is NaN. `>= 0` removes that, because it would spoil the
-      # sums of the next six hours. VictoriaMetrics lacks histogram_count(), so counters replace it.
       - record: etcd_monitor:probes_slow:rate5m
-        expr: >-
-          clamp_min(etcd_monitor:probes_answered:rate5m - on (cluster, member, op) (
-            sum by (cluster, member, op) (
-              rate(etcd_monitor_probe_duration_seconds_bucket[5m])
-              and on (cluster, le) etcd_monitor:latency_bound
-            )
-            or ((
-              (
-                histogram_fraction(0, 0.0005, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-                and on (cluster) etcd_monitor:latency_bound{le="0.0005"}
-              ) or (
-                histogram_fraction(0, 0.001, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-                and on (cluster) etcd_monitor:latency_bound{le="0.001"}
-              ) or (
-                histogram_fraction(0, 0.002, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-                and on (cluster) etcd_monitor:latency_bound{le="0.002"}
-              ) or (
-                histogram_fraction(0, 0.0025, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-                and on (cluster) etcd_monitor:latency_bound{le="0.0025"}
-              ) or (
-                histogram_fraction(0, 0.005, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-                and on (cluster) etcd_monitor:latency_bound{le="0.005"}
-              ) or (
-                histogram_fraction(0, 0.01, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-                and on (cluster) etcd_monitor:latency_bound{le="0.01"}
-              ) or (
-                histogram_fraction(0, 0.02, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-                and on (cluster) etcd_monitor:latency_bound{le="0.02"}
-              ) or (
-                histogram_fraction(0, 0.025, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-                and on (cluster) etcd_monitor:latency_bound{le="0.025"}
-              ) or (
-                histogram_fraction(0, 0.05, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-                and on (cluster) etcd_monitor:latency_bound{le="0.05"}
-              ) or (
-                histogram_fraction(0, 0.1, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-                and on (cluster) etcd_monitor:latency_bound{le="0.1"}
-              ) or (
-                histogram_fraction(0, 0.2, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-                and on (cluster) etcd_monitor:latency_bound{le="0.2"}
-              ) or (
-                histogram_fraction(0, 0.25, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-                and on (cluster) etcd_monitor:latency_bound{le="0.25"}
-              ) or (
-                histogram_fraction(0, 0.5, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-                and on (cluster) etcd_monitor:latency_bound{le="0.5"}
-              ) or (
-                histogram_fraction(0, 1, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-                and on (cluster) etcd_monitor:latency_bound{le="1"}
-              ) or (
-                histogram_fraction(0, 2, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-                and on (cluster) etcd_monitor:latency_bound{le="2"}
-              ) or (
-                histogram_fraction(0, 2.5, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-                and on (cluster) etcd_monitor:latency_bound{le="2.5"}
-              ) or (
-                histogram_fraction(0, 5, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-                and on (cluster) etcd_monitor:latency_bound{le="5"}
-              )
-            ) >= 0) * on (cluster, member, op) sum by (cluster, member, op) (
-              etcd_monitor:probes_answered:rate5m or on (reason) rate(etcd_monitor_probe_errors_total{reason="timeout"}[5m])
-            )
-            or on (cluster, member, op) etcd_monitor:probes_answered:rate5m == 0
-          ), 0)
+        expr: sum by (cluster, member, op) (rate(etcd_monitor_probes_slow_total[5m]))
       # Missing permissions or a wrong CA are problems of our configuration, not
       # failures of etcd.
       - record: etcd_monitor:probes_failed:rate5m
@@ -194,19 +60,11 @@ groups:
         expr: >-
           quantile by (cluster, op) (0.5,
           sum_over_time(etcd_monitor:probes_bad:rate5m[30m]) / sum_over_time(etcd_monitor:probes:rate5m[30m]))
-      - record: etcd_monitor:probes_bad:ratio1h
-        expr: >-
-          quantile by (cluster, op) (0.5,
-          sum_over_time(etcd_monitor:probes_bad:rate5m[1h]) / sum_over_time(etcd_monitor:probes:rate5m[1h]))
-      - record: etcd_monitor:probes_bad:ratio6h
-        expr: >-
-          quantile by (cluster, op) (0.5,
-          sum_over_time(etcd_monitor:probes_bad:rate5m[6h]) / sum_over_time(etcd_monitor:probes:rate5m[6h]))
 
       # This is per member, to distinguish one slow member from a slow cluster. With only one probe
       # every ten seconds, the 99th percentile is a single sample, so at least two must be slow.
       # Interpolation can lift the percentile above a limit that lies inside a bucket, so some probes
-      # must be beyond that bucket. A percentile beyond the last bucket is reported as its bound, 5 s.
+      # must really be slow. A percentile beyond the last bucket is reported as its bound, 5 s.
       # The timeouts of a member that was down raise its percentile, but must not fire the alert.
       - record: etcd_monitor:probe_latency_high
         expr: >-
@@ -220,12 +78,11 @@ groups:
           unless on (cluster, member) max_over_time(etcd_monitor_member_defrag_inflight[10m]) == 1
       - record: etcd_monitor:probe_latency_high:ongoing
         expr: >-
-          (
-            histogram_quantile(0.99, sum by (cluster, member, op, le) (rate(etcd_monitor_probe_duration_seconds_bucket[2m]))) >= 0
-            or histogram_quantile(0.99, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[2m]))) >= 0
-          ) > bool on (cluster) group_left () clamp_max(etcd_monitor:threshold{name="max_latency_seconds"}, 4.999)
+          sum by (cluster, member, op) (rate(etcd_monitor_probes_slow_total[2m]) or rate(etcd_monitor_probe_errors_total{reason="timeout"}[2m]))
+          > bool on (cluster, member, op) 0.01 * etcd_monitor:probes:rate5m
           and on (cluster, member, op) etcd_monitor:probe_latency_high
       - alert: EtcdProbeLatencyHigh
+        # Fires when the 99th percentile of a member's probes over five minutes exceeds `max_latency_ms`.
         expr: |-
           etcd_monitor:probe_latency_high
           # A single episode ended before the alert was due.
@@ -256,7 +113,7 @@ groups:
       # ends the alert soon after the problem does.
       - record: etcd_monitor:probes_bad:fast_burn
         expr: >-
-          etcd_monitor:probes_bad:ratio1h > 14.4 * 0.001
+          quantile by (cluster, op) (0.5, sum_over_time(etcd_monitor:probes_bad:rate5m[1h]) / sum_over_time(etcd_monitor:probes:rate5m[1h])) > 14.4 * 0.001
           and on (cluster, op) etcd_monitor:probes_bad:ratio5m > 14.4 * 0.001
 
       # Whether probes were slow or failed in the last two minutes, 1 or 0. Each fall to 0 marks the
@@ -269,18 +126,8 @@ groups:
           or group by (cluster, op) (
             rate(etcd_monitor_probe_errors_total[2m]) > 0 and on (cluster, member, op) etcd_monitor:probes_bad:rate5m > 0
           )
-          # Otherwise their latency decides, without members whose timeouts are ignored. The
-          # percentile cannot exceed the last bound, 5 s.
-          or on (cluster, op) (
-            histogram_quantile(0.99, sum by (cluster, op, le) (
-              rate(etcd_monitor_probe_duration_seconds_bucket[2m])
-              unless on (cluster, member, op) rate(etcd_monitor_probe_errors_total{reason="timeout"}[2m]) > 0
-            )) >= 0
-            or histogram_quantile(0.99, sum by (cluster, op) (
-              rate(etcd_monitor_probe_duration_seconds[2m])
-              unless on (cluster, member, op) rate(etcd_monitor_probe_errors_total{reason="timeout"}[2m]) > 0
-            )) >= 0
-          ) > bool on (cluster) group_left () clamp_max(etcd_monitor:threshold{name="max_latency_seconds"}, 4.999)
+          # More than one in a hundred is slow.
+          or sum by (cluster, op) (rate(etcd_monitor_probes_slow_total[2m])) > bool 0.01 * sum by (cluster, op) (rate(etcd_monitor_probes_answered_total[2m]))
 
       # There are enough probes and enough history, and no outage page already reports that requests
       # are failing.
@@ -304,6 +151,7 @@ groups:
 
       # Tested in rules/tests/exporter_latency_burn.yml.
       - alert: EtcdLatencySLOBurn
+        # Fires when over 1.44 % of the median member's probes fail or exceed `max_latency_ms`, over both one hour and five minutes.
         expr: |-
           # starts
           (
@@ -316,8 +164,7 @@ groups:
             0 * group by (cluster, op) (ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="critical"})
             and on (cluster) last_over_time(etcd_monitor:cluster_unseen[5m])
             # clears
-            # Without the exporter, the limit is forgotten before the probes are, and none counts as slow.
-            unless on (cluster, op) (etcd_monitor:probes_bad:ratio5m <= 14.4 * 0.001 unless on (cluster) etcd_monitor:exporter_missed)
+            unless on (cluster, op) (etcd_monitor:probes_bad:ratio5m <= 14.4 * 0.001 unless on (cluster) etcd_monitor:cluster_unseen)
           )
         for: 2m
         labels: {severity: critical, origin: exporter, kind: latency_slo_burn, type: high_latency}
@@ -337,6 +184,7 @@ groups:
       # An outage that had its own alert stays in the long windows after its repair. It
       # counts only if the failures go on. A single restart of each member does not count either.
       - alert: EtcdLatencySLOBurn
+        # Fires when over 0.6 % of the median member's probes fail or exceed `max_latency_ms`, over both six hours and 30 minutes.
         expr: >-
           etcd_monitor:probes_bad:ratio6h > 6 * 0.001
           and on (cluster, op) etcd_monitor:probes_bad:ratio30m > 6 * 0.001
@@ -363,3 +211,12 @@ groups:
           run_on: the exporter's host, as root
           runbook_url: ${runbook_url}
           dashboard_url: ${cluster_dashboard}
+
+  # Probes over hours.
+  - name: etcd-monitor-probes-trends
+    interval: 1m
+    rules:
+      - record: etcd_monitor:probes_bad:ratio6h
+        expr: >-
+          quantile by (cluster, op) (0.5,
+          sum_over_time(etcd_monitor:probes_bad:rate5m[6h]) / sum_over_time(etcd_monitor:probes:rate5m[6h]))

@@ -2,29 +2,14 @@ groups:
   # Individual members.
   - name: etcd-monitor-members
     rules:
-      # A member that was already down when the exporter started has no member_up if it is known
-      # only from the member list. Behind a NAT, none of the advertised addresses can be reached, so
-      # such a member counts only if another member can be reached at its advertised address.
-      - record: etcd_monitor:member_never_reached
-        expr: >-
-          max by (cluster, member) (
-            label_replace(label_join(last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 0, "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")
-            unless on (cluster, endpoint)
-            label_replace(label_join(last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 1, "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")
-          )
-          and on (cluster) last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 1
-          unless on (cluster, member) last_over_time(etcd_monitor_member_up[2m])
-
       # A reboot takes about three minutes. A member does not respond while it is being
       # defragmented; its own metrics say that it is. A member without an endpoint becomes unknown when it
-      # returns, so its last sample does not count.
+      # returns, so its last sample counts only after a lost scrape.
       - alert: EtcdMemberDown
+        # Fires when a member does not respond, and is not being defragmented.
         expr: >-
-          (
-            max by (cluster, member) (etcd_monitor_member_up or last_over_time(etcd_monitor_member_up[1m]) unless etcd_monitor_member_configured == 0) == 0
-            unless on (cluster, member) max_over_time(etcd_monitor_member_defrag_inflight[2m]) == 1
-          )
-          or max by (cluster, member) (etcd_monitor:member_never_reached)
+          min by (cluster, member) (etcd_monitor_member_down or last_over_time(etcd_monitor_member_down[1m]) unless etcd_monitor_member_configured) == 1
+          unless on (cluster, member) max_over_time(etcd_monitor_member_defrag_inflight[2m]) == 1
         for: 3m
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: member_down, type: cluster_health}
@@ -57,6 +42,7 @@ groups:
       # only if it leaves the cluster with fewer than three. The alert is held for three minutes while no
       # exporter reports. With keep_firing_for, it would go on saying that a working endpoint has never responded.
       - alert: EtcdMemberDown
+        # Fires when an endpoint has never responded, and a member is missing or there are fewer than three.
         expr: >-
           etcd_monitor:endpoint_never_reached and on (cluster) (
             (last_over_time(etcd_monitor_member_configured[3m]) unless on (cluster, member) last_over_time(etcd_monitor_member_up[2m]))
@@ -89,6 +75,7 @@ groups:
       # a process's CPU time. Three rolling restarts, as for a new CA, are no crash loop. Members can
       # also crash in turn, and etcd does not tell a stop from a crash, so a fourth restart counts.
       - alert: EtcdMemberRestarting
+        # Fires when a member restarts three times in an hour, or four times if all members take turns.
         expr: |-
           max by (cluster, member) (resets(etcd_monitor_member_cpu_seconds_total[1h])) >= 3
           unless (
@@ -116,6 +103,7 @@ groups:
       # A member counts towards the quorum size as soon as it is added. Starting it
       # should take less than ten minutes.
       - alert: EtcdMemberUnstarted
+        # Fires when a listed member has never started.
         expr: max by (cluster) (last_over_time(etcd_monitor_cluster_unstarted[3m])) > 0
         for: 10m
         labels: {severity: warning, origin: exporter, kind: member_unstarted, type: cluster_health}
@@ -133,6 +121,7 @@ groups:
           dashboard_url: ${cluster_dashboard}
 
       - alert: EtcdLearnerStuck
+        # Fires when a member is a learner.
         expr: max by (cluster, member) (last_over_time(etcd_monitor_member_is_learner[15m])) == 1
         for: 1h
         labels: {severity: warning, origin: exporter, kind: learner_stuck, type: cluster_health}
@@ -149,6 +138,7 @@ groups:
 
       # Silent for a day, to leave time for an upgrade.
       - alert: EtcdVersionSkew
+        # Fires when the members run different versions.
         expr: >-
           count by (cluster) (
             group by (cluster, version) (last_over_time(etcd_monitor_member_info{version!=""}[15m]))
@@ -169,6 +159,7 @@ groups:
           dashboard_url: ${cluster_dashboard}
 
       - alert: EtcdDowngradeOpen
+        # Fires when a member reports an enabled downgrade.
         expr: max by (cluster) (last_over_time(etcd_monitor_member_downgrade_enabled[15m])) == 1
         for: 24h
         labels: {severity: info, origin: exporter, kind: downgrade_open, type: version}
@@ -185,6 +176,7 @@ groups:
 
       # Informational: membership changes should never go unnoticed.
       - alert: EtcdMembershipChanged
+        # Fires when the member list has changed in the last 15 minutes.
         expr: max by (cluster) (increase(etcd_monitor_cluster_membership_changes_total[15m])) > 0
         labels: {severity: info, origin: exporter, kind: membership_changed, type: cluster_health}
         annotations:
@@ -201,6 +193,7 @@ groups:
       # between two scrapes would look like lag. A busy cluster writes thousands of
       # revisions in a moment, so the lag must amount to half a minute of writes.
       - alert: EtcdRevisionLag
+        # Fires when a member is more than 1000 revisions and 30 seconds of writes behind.
         expr: >-
           max by (cluster, member) (
             max without (member) (last_over_time(etcd_monitor_member_revision[3m]))

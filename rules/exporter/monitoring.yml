@@ -23,32 +23,9 @@ groups:
       # The clusters of exporters that are not responding. Exporters in two sites may have the same
       # job and instance, so a failed scrape alone does not show which of them is down.
       - record: etcd_monitor:exporter_lost
-        expr: |-
-          group by (cluster, job, instance) (
-            # The scrape failed, and this target no longer reports the cluster.
-            (
-              (etcd_monitor:exporter_cluster and on (job, instance) up == 0)
-              unless on (cluster, job, instance) etcd_monitor_cluster_up
-            )
-            # No exporter is left, as when service discovery has dropped them all.
-            or (last_over_time(etcd_monitor_cluster_up[1d]) and on () absent(etcd_monitor_build_info))
-          )
-
-      # Clusters that are not monitored because their exporters are down or gone. If other exporters
-      # are left, the one that is gone counts for an hour, even if it has a successor. Pages about
-      # differing or lost data are held for that long.
-      - record: etcd_monitor:unobserved
-        expr: |-
-          group by (cluster) (
-            etcd_monitor:exporter_lost
-            # The exporter disappeared within the last hour.
-            or (
-              last_over_time(etcd_monitor_cluster_up[1h])
-              unless on (job, instance) etcd_monitor_build_info
-              unless on (cluster, job, instance) (etcd_monitor:probe_target unless on (cluster) etcd_monitor:exporter_missed)
-            )
-          )
-          unless on (cluster) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
+        expr: >-
+          group by (cluster, job, instance) (etcd_monitor:exporter_cluster and on (job, instance) up == 0)
+          unless on (cluster, job, instance) etcd_monitor_cluster_up
 
       # Exporters that have a successor: a new exporter of the same job has taken over one of their
       # clusters, under any name. That is what a configuration change looks like in Kubernetes.
@@ -58,10 +35,10 @@ groups:
             group by (cluster, job, instance) (
               (
                 # A new exporter reports the same cluster name.
-                (last_over_time(etcd_monitor:exporter_cluster[10m]) or etcd_monitor:exporter_missed)
+                (last_over_time(etcd_monitor:exporter_cluster[10m]) or etcd_monitor:exporter_missed offset 1ms)
                 and on (cluster, job) (
                   etcd_monitor_cluster_up
-                  unless on (cluster, job, instance) (last_over_time(etcd_monitor:exporter_cluster[5m] offset 10m) or etcd_monitor:exporter_missed)
+                  unless on (cluster, job, instance) (last_over_time(etcd_monitor:exporter_cluster[5m] offset 10m) or etcd_monitor:exporter_missed offset 1ms)
                 )
               ) or (
                 # A new exporter reports the same cluster ID.
@@ -111,10 +88,8 @@ groups:
               )
               # It no longer counts once it is back in every site.
               unless on (job, instance) (
-                etcd_monitor_build_info unless on (job, instance) (
-                  group by (job, instance) (last_over_time(etcd_monitor_build_info[1d]))
-                  unless group by (job, instance) (etcd_monitor_build_info)
-                )
+                etcd_monitor_build_info
+                unless on (job, instance) (group by (job, instance) (etcd_monitor:exporter_seen) unless group by (job, instance) (etcd_monitor_build_info))
               )
             )
           )
@@ -122,13 +97,15 @@ groups:
           unless on (cluster, job, instance) (
             (last_over_time(etcd_monitor:exporter_cluster[5m]) or etcd_monitor:exporter_lost or etcd_monitor:exporter_missed)
             and on (cluster) etcd_monitor_cluster_up
-            unless on (cluster, job, instance) (etcd_monitor:exporter_without_peer unless on (cluster, job, instance) etcd_monitor_cluster_up)
+            unless on (cluster, job, instance) (
+              etcd_monitor:identity == 1 unless on (cluster, subject) (etcd_monitor:identity and on (cluster, job, instance) etcd_monitor_cluster_up)
+            )
           )
 
-      # Clusters whose quorum was confirmed in the last day, which proves that the login once
-      # worked.
-      - record: etcd_monitor:quorum_seen
-        expr: group by (cluster) (max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1)
+      # Clusters that the dashboards list although no exporter reports them.
+      - record: etcd_monitor:unobserved
+        expr: >-
+          group by (cluster) (etcd_monitor:exporter_missed) unless on (cluster) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
 
       # Clusters that a running exporter, or its successor, has just stopped monitoring. The native
       # rules use this to end their pages too. It lasts only a quarter of an hour, because the
@@ -143,27 +120,6 @@ groups:
           )
           unless on (cluster) (etcd_monitor:exporter_cluster or etcd_monitor:exporter_missed)
 
-      # Clusters for which no exporter confirms a quorum, so that their other faults cannot be measured.
-      # One lost scrape does not count, because it would restart keep_firing_for. Nor does an exporter
-      # that could never log in, as long as members respond: its pages would never end.
-      - record: etcd_monitor:cluster_unseen
-        expr: |-
-          group by (cluster) (
-            # Its exporters are down or gone.
-            (etcd_monitor:exporter_missed unless on (cluster) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])))
-            # It is unreachable, or has lost its quorum.
-            or etcd_monitor_cluster_up == 0
-            or etcd_monitor_cluster_has_quorum == 0
-            or etcd_monitor_cluster_quorum_unknown{reason=~"no_answer|tls"} == 1
-            or (
-              # Other reasons count only if the login once worked.
-              etcd_monitor_cluster_quorum_unknown == 1
-              and on (cluster) (etcd_monitor:quorum_seen or ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"})
-            )
-          )
-          unless on (cluster) etcd_monitor_cluster_has_quorum == 1
-          or group by (cluster) (etcd_monitor:namesake_unseen or etcd_monitor:namesake_has_quorum == 0)
-
       # Members that cannot be measured. If a whole cluster cannot, its members may have no series,
       # so their names come from their pages.
       - record: etcd_monitor:member_unseen
@@ -173,12 +129,9 @@ groups:
             ((etcd_monitor_member_up or etcd_monitor_member_configured) unless on (cluster, member) etcd_monitor_member_up == 1)
             or etcd_monitor_member_partition_suspected == 1
             or etcd_monitor_member_digest_error{reason!="wrong_member"} == 1
-            # It has a page, and its cluster cannot be measured.
-            or (
-              ALERTS{alertname=~"EtcdMemberDataDiffers|EtcdDatabaseNearQuota|EtcdDatabaseFillingUp|EtcdWALFsyncSlow",severity="critical"}
-              and on (cluster) etcd_monitor:cluster_unseen
-            )
-            or (ALERTS{alertname="EtcdMemberDataDiffers"} and on (cluster) etcd_monitor:unobserved)
+            # It has an alert, and its cluster cannot be measured.
+            or ALERTS{alertname=~"EtcdMemberDataDiffers|EtcdDatabaseFillingUp|EtcdWALFsyncSlow",member!=""}
+            and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor_cluster_has_quorum == 0)
           )
 
       # Exporters whose clusters have kept labels (prometheus.keep_labels) that the target lacks, with
@@ -197,8 +150,8 @@ groups:
       # anyone. It only mutes warnings about members that are scraped through the exporter,
       # since those look down too.
       - alert: EtcdMonitorDown
-        expr: >-
-          etcd_monitor:exporter_lost
+        # Fires when the scrape of an exporter fails.
+        expr: etcd_monitor:exporter_lost or etcd_monitor:exporter_missed and on () absent(etcd_monitor_build_info)
         keep_firing_for: 5m
         labels: {severity: none, origin: exporter, kind: monitor_down, type: monitoring}
         annotations:
@@ -209,30 +162,20 @@ groups:
           runbook_url: ${runbook_url}
           dashboard_url: /d/etcd-monitor-cluster
 
-      # Exporters that are down while others still monitor each of their clusters,
-      # for example when one of three control-plane nodes is down. No fault can go
-      # unnoticed, so nobody needs to be paged.
-      - record: etcd_monitor:exporter_replaced
-        expr: |-
-          group by (job, instance) (etcd_monitor:exporter_lost and on (job, instance) up == 0)
-          unless on (job, instance) (etcd_monitor:exporter_cluster unless on (cluster) etcd_monitor_cluster_up)
-          unless on (job, instance) etcd_monitor:exporter_missed
-          # A /probe target gives way to its exporter.
-          unless on (job, instance) (etcd_monitor:probe_target and on (cluster) (etcd_monitor:exporter_lost unless etcd_monitor:probe_target))
-
       # One alert for each exporter, however many clusters it has and whatever its job is called.
       # keep_firing_for lasts until an exporter that is back has paged for the faults it finds. The
       # alert has no `cluster` label: in the queries of its annotations, the matcher on `cluster` only
       # marks where a site's kept labels are added. The page is held while no exporter is left at all.
       # Tested in rules/tests/exporter_monitoring.yml and exporter_monitoring_outage.yml.
       - alert: EtcdMonitorDown
+        # Fires when a cluster has lost its last exporter, and none has succeeded it.
         expr: |-
           # starts
           # A cluster has lost its last exporter.
           group by (job, instance) (etcd_monitor:exporter_missed)
           or on (job, instance) group by (job, instance) (
             # An exporter is down, and its clusters are unknown.
-            (up == 0 and on (job, instance) last_over_time(etcd_monitor_build_info[1d]))
+            (up == 0 and on (job, instance) etcd_monitor:exporter_seen)
             unless on (job, instance) etcd_monitor:exporter_cluster
           )
           or on (job, instance) group by (job, instance) (
@@ -266,8 +209,17 @@ groups:
           runbook_url: ${runbook_url}
           dashboard_url: /d/etcd-monitor-cluster
 
+      # Exporters that are down while others still monitor each of their clusters,
+      # for example when one of three control-plane nodes is down. No fault can go
+      # unnoticed, so nobody needs to be paged.
       - alert: EtcdMonitorDown
-        expr: etcd_monitor:exporter_replaced
+        # Fires when an exporter is down, but others of the same clusters respond.
+        expr: |-
+          group by (job, instance) (etcd_monitor:exporter_lost and on (job, instance) up == 0)
+          unless on (job, instance) (etcd_monitor:exporter_cluster unless on (cluster) etcd_monitor_cluster_up)
+          unless on (job, instance) etcd_monitor:exporter_missed
+          # A /probe target gives way to its exporter.
+          unless on (job, instance) (etcd_monitor:probe_target and on (cluster) (etcd_monitor:exporter_lost unless etcd_monitor:probe_target))
         for: 15m
         labels: {severity: warning, origin: exporter, kind: monitor_down, type: monitoring}
         annotations:
@@ -282,8 +234,9 @@ groups:
           dashboard_url: /d/etcd-monitor-cluster
 
       # A target label `cluster` replaces ours unless Prometheus honours our labels. Then
-      # all clusters of the exporter are namesakes, and no alert can say which one has failed.
+      # all clusters of the exporter get the same name, and no alert can say which one has failed.
       - alert: EtcdMonitorLabelsReplaced
+        # Fires when a target label replaces the exporter's cluster label.
         expr: group by (cluster, job, instance) (last_over_time(etcd_monitor_cluster_up{exported_cluster!=""}[3m]))
         for: 10m
         labels: {severity: warning, origin: exporter, kind: labels_replaced, type: monitoring}
@@ -300,6 +253,7 @@ groups:
 
       # The old configuration stays in use until a restart, which then fails.
       - alert: EtcdMonitorConfigRejected
+        # Fires when the last reload has failed.
         expr: >-
           etcd_monitor:exporter_audience and on (job, instance) last_over_time(etcd_monitor_config_last_reload_successful[3m]) == 0
           or on (job, instance) group by (job, instance) (last_over_time(etcd_monitor_config_last_reload_successful[3m]) == 0)
@@ -317,6 +271,7 @@ groups:
           dashboard_url: /d/etcd-monitor-cluster
 
       - alert: EtcdMonitorScrapeErrors
+        # Fires when a collector fails.
         expr: min by (cluster, collector) (last_over_time(etcd_monitor_scrape_collector_success[3m])) == 0
         for: 5m
         keep_firing_for: 3m
@@ -335,6 +290,7 @@ groups:
       # Without this, an exporter that is not allowed to log in would say nothing
       # about the quorum. A cluster that does not respond at all has its own alert.
       - alert: EtcdMonitorScrapeErrors
+        # Fires when the quorum is unknown for another reason than silence.
         expr: >-
           max by (cluster, reason) (etcd_monitor_cluster_quorum_unknown{reason!="no_answer"} or last_over_time(etcd_monitor_cluster_quorum_unknown{reason!="no_answer"}[1m])) == 1
           unless on (cluster) last_over_time(etcd_monitor_cluster_has_quorum[2m])
@@ -357,21 +313,20 @@ groups:
       # an outage, for which nothing else would page.
       # Tested in rules/tests/exporter_all_unseen.yml.
       - alert: EtcdMonitorScrapeErrors
+        # Fires when no exporter of a responding cluster has been able to check its quorum for four minutes, although one could before.
         expr: |-
           # starts
-          (
-            # The quorum was confirmed before, but no exporter can check it now.
-            group by (cluster) (last_over_time(etcd_monitor_cluster_quorum_unknown{reason!~"no_answer|tls"}[5m]) == 1)
-            and on (cluster) etcd_monitor:quorum_seen
-            unless on (cluster) last_over_time(etcd_monitor_cluster_has_quorum[4m])
+          group by (cluster) (
+            last_over_time(etcd_monitor_cluster_quorum_unknown{reason!~"no_answer|tls"}[5m]) and on (cluster, job, instance) etcd_monitor:quorum_seen
+            unless on (cluster, job, instance) (
+              etcd_monitor:identity == 1
+              and on (cluster, subject) (etcd_monitor:identity and on (cluster, job, instance) last_over_time(etcd_monitor_cluster_has_quorum[4m]))
+            )
           )
-          or group by (cluster) (min_over_time(etcd_monitor:namesake_quorum_unknown[3m]) == 1 and etcd_monitor:namesake_quorum_unknown offset 3m)
           or (
             # holds
             group by (cluster) (ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"})
             and on (cluster) etcd_monitor:cluster_unseen
-            # clears
-            unless on (cluster) (etcd_monitor_cluster_has_quorum unless on (cluster) etcd_monitor:namesake_unseen)
           )
         for: 3m
         keep_firing_for: 3m
@@ -391,6 +346,7 @@ groups:
       # that is down do not matter. Behind a load balancer a different member may
       # respond, which is not an error.
       - alert: EtcdMonitorScrapeErrors
+        # Fires when a responding member's own metrics cannot be read.
         expr: >-
           max by (cluster, member, reason) (etcd_monitor_member_digest_error{reason!="wrong_member"} or last_over_time(etcd_monitor_member_digest_error{reason!="wrong_member"}[1m])) == 1
           unless on (cluster, member) max by (cluster, member) (last_over_time(etcd_monitor_member_up[2m])) == 0

@@ -5,14 +5,11 @@ groups:
       # The strongest evidence of a partition: two exporters in different places
       # disagree, because one of them is on the side without a quorum.
       - alert: EtcdNetworkPartition
+        # Fires when one exporter of a cluster sees a quorum, and another sees none.
         expr: >-
           min by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m]))
           != on (cluster) max by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m]))
-          unless on (cluster) etcd_monitor:namesake_has_quorum == 0
-          unless on (cluster) (
-            time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60 and etcd_monitor_cluster_has_quorum
-            unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
-          )
+          unless on (cluster) (etcd_monitor:quorum_lost or etcd_monitor:quorum_unsettled)
         for: 1m
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: exporters_disagree, type: network_partition}
@@ -34,6 +31,7 @@ groups:
       # The page is also held while any member is down, because that may be one of the leaders.
       # Tested in rules/tests/exporter_partition.yml.
       - alert: EtcdSplitBrain
+        # Fires when linearizable reads confirm two leaders, twice in a row.
         expr: |-
           # starts
           # An exporter sees two leaders.
@@ -43,7 +41,7 @@ groups:
           or (
             # holds
             group by (cluster) (ALERTS{alertname="EtcdSplitBrain",alertstate="firing"})
-            and on (cluster) (etcd_monitor:cluster_unseen or max by (cluster, member) (etcd_monitor_member_up) == 0)
+            and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor_cluster_has_quorum == 0 or max by (cluster, member) (etcd_monitor_member_up) == 0)
           )
         for: 30s
         keep_firing_for: 3m
@@ -62,8 +60,10 @@ groups:
           runbook_url: ${runbook_url}
           dashboard_url: ${cluster_dashboard}
 
+      # The count of IDs is conclusive only if no endpoint is unseen.
       # Tested in rules/tests/exporter_partition.yml.
       - alert: EtcdClusterIDMismatch
+        # Fires when an exporter's endpoints report more than one cluster ID.
         expr: |-
           # starts
           # An exporter sees more than one cluster ID.
@@ -71,10 +71,7 @@ groups:
           or (
             # holds
             0 * group by (cluster) (ALERTS{alertname="EtcdClusterIDMismatch",alertstate="firing",severity="critical"})
-            and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor:endpoint_unseen)
-            # clears
-            # The count of IDs is conclusive only if no endpoint is unseen.
-            unless on (cluster) (etcd_monitor_cluster_ids unless on (cluster) etcd_monitor:endpoint_unseen)
+            and on (cluster) (etcd_monitor:endpoint_unseen or etcd_monitor:cluster_unseen unless on (cluster, job, instance) etcd_monitor_cluster_ids)
           )
         for: 2m
         keep_firing_for: 3m
@@ -97,6 +94,7 @@ groups:
       # single exporter can report two IDs while an endpoint of a restored cluster is not
       # responding, so the total must exceed the number that any one exporter reports.
       - alert: EtcdClusterIDMismatch
+        # Fires when exporters use one name for clusters with different IDs.
         expr: >-
           count by (cluster) (group by (cluster, cluster_id) (last_over_time(etcd_monitor_member_info[3m])))
           > on (cluster) max by (cluster) (
@@ -132,6 +130,7 @@ groups:
       # Planned handovers count too, because etcd's metrics do not tell them
       # from elections.
       - alert: EtcdLeaderFlapping
+        # Fires when leader changes in an hour exceed `max_leader_changes_per_hour`, plus one for each voter beyond three.
         expr: >-
           etcd_monitor:leader_changes:count1h > on (cluster) (
             etcd_monitor:threshold{name="max_leader_changes_per_hour"}

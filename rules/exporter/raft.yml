@@ -4,6 +4,7 @@ groups:
       # The minimum within the window: a spike does not count, and a missed scrape
       # does not restart `for`.
       - alert: EtcdProposalsPending
+        # Fires when more than `max_pending_proposals` have been pending for three minutes.
         expr: >-
           max by (cluster, member) (min_over_time(etcd_monitor_member_proposals_pending[3m]))
           > on (cluster) group_left () etcd_monitor:threshold{name="max_pending_proposals"}
@@ -29,6 +30,7 @@ groups:
       # Each election causes a burst of failures. In a rolling restart, these bursts could
       # together outlast `for`.
       - alert: EtcdProposalsFailing
+        # Fires when more than five proposals fail in five minutes, with a quorum and a stable leader.
         expr: |-
           max by (cluster, member) (increase(etcd_monitor_member_proposals_failed_total[5m])) > 5.5
           and on (cluster) max by (cluster) (min_over_time(etcd_monitor_cluster_has_quorum[10m])) == 1
@@ -57,6 +59,7 @@ groups:
       # Both values come from one response of one process, so they are consistent.
       # At a backlog of 5000, etcd itself rejects proposals.
       - alert: EtcdApplyLag
+        # Fires when more than 1000 committed entries are not applied.
         expr: >-
           max by (cluster, member) (
             last_over_time(etcd_monitor_member_proposals_committed[3m]) - last_over_time(etcd_monitor_member_proposals_applied[3m])
@@ -80,6 +83,7 @@ groups:
       # waits for the leader. A read may wait for the one before it too, so where hardly any is faster
       # than 50 ms, distance alone can make all of them count.
       - alert: EtcdSlowApplies
+        # Fires when over six requests a minute take more than 100 ms, unless a raised `max_latency_ms` allows for the distance.
         expr: |-
           max by (cluster, member) (rate(etcd_monitor_member_slow_applies_total[5m])) > 0.1
           unless on (cluster, member) (

@@ -1,72 +1,30 @@
 groups:
-  # Requests of real clients: unary calls of etcd's own services. Streams are left
-  # out, because any stream that a client closes early may end with an error
-  # code. Client errors (NotFound, FailedPrecondition, InvalidArgument) are not
-  # etcd's failures. etcd 3.5 and 3.6 may report a cancelled request as Unknown, which
-  # still counts because real timeouts may have that code too.
+  # Requests of real clients, and those of them that etcd failed to serve.
   - name: etcd-monitor-requests
     rules:
       - record: etcd_monitor:grpc_requests:rate5m
-        expr: >-
-          sum by (cluster) (max by (cluster, member, service, method, code) (
-            rate(etcd_monitor_member_grpc_requests_total{
-              service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream"
-            }[5m])
-            or label_replace(label_join(rate(etcd_monitor_member_grpc_requests_total{
-              exported_service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream"
-            }[5m]), "was", "", "service"), "service", "$1", "exported_service", "(.+)")
-          ))
+        expr: sum by (cluster) (max by (cluster, member) (rate(etcd_monitor_member_requests_total[5m])))
       - record: etcd_monitor:grpc_errors:rate5m
-        expr: >-
-          sum by (cluster) (max by (cluster, member, service, method, code) (
-            rate(etcd_monitor_member_grpc_requests_total{
-              service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream",
-              code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"
-            }[5m])
-            or label_replace(label_join(rate(etcd_monitor_member_grpc_requests_total{
-              exported_service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream",
-              code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"
-            }[5m]), "was", "", "service"), "service", "$1", "exported_service", "(.+)")
-          ))
-          or on (cluster) etcd_monitor:grpc_requests:rate5m * 0
+        expr: sum by (cluster) (max by (cluster, member) (rate(etcd_monitor_member_request_errors_total[5m])))
       - record: etcd_monitor:grpc_errors:ratio5m
         expr: etcd_monitor:grpc_errors:rate5m / etcd_monitor:grpc_requests:rate5m
-      - record: etcd_monitor:grpc_errors:ratio30m
-        expr: sum_over_time(etcd_monitor:grpc_errors:rate5m[30m]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[30m])
-      - record: etcd_monitor:grpc_errors:ratio1h
-        expr: sum_over_time(etcd_monitor:grpc_errors:rate5m[1h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[1h])
-      - record: etcd_monitor:grpc_errors:ratio2h
-        expr: sum_over_time(etcd_monitor:grpc_errors:rate5m[2h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[2h])
-      - record: etcd_monitor:grpc_errors:ratio6h
-        expr: sum_over_time(etcd_monitor:grpc_errors:rate5m[6h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[6h])
-      - record: etcd_monitor:grpc_errors:ratio1d
-        expr: sum_over_time(etcd_monitor:grpc_errors:rate5m[1d]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[1d])
-
-      # The objective and the windows are those of EtcdLatencySLOBurn.
-      - record: etcd_monitor:grpc_errors:fast_burn
-        expr: >-
-          etcd_monitor:grpc_errors:ratio1h > 14.4 * 0.001
-          and on (cluster) etcd_monitor:grpc_errors:ratio5m > 14.4 * 0.001
 
       # Clusters with a member whose requests were counted in the last hour, and are not now, although it
       # is not down. They may be the ones that fail.
       - record: etcd_monitor:requests_unseen
         expr: >-
           group by (cluster) (
-            last_over_time(etcd_monitor_member_grpc_requests_total{code="OK"}[1h])
+            last_over_time(etcd_monitor_member_requests_total[1h])
             and on (cluster, member) (etcd_monitor_member_up or etcd_monitor_member_digest_error)
-            unless on (cluster, member) etcd_monitor_member_grpc_requests_total
+            unless on (cluster, member) etcd_monitor_member_requests_total
             unless on (cluster, member) max by (cluster, member) (etcd_monitor_member_up) == 0
           )
 
-      # Whether requests failed at half that rate or more in the last two minutes, 1 or 0. A member that
-      # has been restarted has no series for errors.
+      # Whether requests failed at half the rate that pages, or more, in the last two minutes, 1 or 0.
       - record: etcd_monitor:grpc_errors:ongoing
         expr: >-
-          sum by (cluster) (max by (cluster, member, method, code) (
-            rate(etcd_monitor_member_grpc_requests_total{method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream", code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"}[2m])
-            or 0 * rate(etcd_monitor_member_grpc_requests_total{code="OK"}[2m])
-          )) > bool on (cluster) 7.2 * 0.001 * etcd_monitor:grpc_requests:rate5m
+          sum by (cluster) (max by (cluster, member) (rate(etcd_monitor_member_request_errors_total[2m])))
+          > bool on (cluster) 7.2 * 0.001 * etcd_monitor:grpc_requests:rate5m
           unless on (cluster) etcd_monitor:requests_unseen
 
       # There are enough requests and enough history, and no outage page already reports that requests
@@ -82,12 +40,17 @@ groups:
             and on (cluster) ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="pending",severity="critical"} offset 2m
           )
 
+      # The objective and the windows are those of EtcdLatencySLOBurn.
       # Tested in rules/tests/exporter_requests.yml.
       - alert: EtcdGRPCErrorBudgetBurn
+        # Fires when over 1.44 % of the requests fail, over both one hour and five minutes.
         expr: |-
           # starts
           (
-            max by (cluster) (etcd_monitor:grpc_errors:fast_burn)
+            max by (cluster) (
+              sum_over_time(etcd_monitor:grpc_errors:rate5m[1h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[1h]) > 14.4 * 0.001
+              and etcd_monitor:grpc_errors:ratio5m > 14.4 * 0.001
+            )
             # The page needs conclusive requests to start, but not to continue.
             and on (cluster) (etcd_monitor:requests_conclusive or ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"})
           )
@@ -96,7 +59,7 @@ groups:
             0 * group by (cluster) (ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"})
             and on (cluster) (last_over_time(etcd_monitor:cluster_unseen[5m]) or last_over_time(etcd_monitor_member_digest_error[5m]))
             # clears
-            unless on (cluster) (etcd_monitor:grpc_errors:ratio5m <= 14.4 * 0.001 unless on (cluster) etcd_monitor:requests_unseen)
+            unless on (cluster) (etcd_monitor:grpc_errors:ratio5m <= 14.4 * 0.001 unless on (cluster) (etcd_monitor:requests_unseen or etcd_monitor:cluster_unseen))
           )
         for: 2m
         labels: {severity: critical, origin: exporter, kind: grpc_error_budget_burn, type: errors}
@@ -124,6 +87,7 @@ groups:
           etcd_monitor:grpc_errors:ongoing and on (cluster) etcd_monitor:grpc_errors_high
           and on (cluster) etcd_monitor:threshold{name="max_error_ratio"} > 7.2 * 0.001
       - alert: EtcdGRPCErrorBudgetBurn
+        # Fires when more than `max_error_rate` of the requests fail over five minutes.
         expr: |-
           etcd_monitor:grpc_errors_high
           # A single episode ended before the alert was due.
@@ -147,15 +111,10 @@ groups:
           runbook_url: ${runbook_url}
           dashboard_url: ${cluster_dashboard}
 
-      # 5 % of the error budget in six hours, or 10 % in a day.
-      - record: etcd_monitor:grpc_errors:slow_burn
-        expr: >-
-          (etcd_monitor:grpc_errors:ratio6h > 6 * 0.001 and on (cluster) etcd_monitor:grpc_errors:ratio30m > 6 * 0.001)
-          or (etcd_monitor:grpc_errors:ratio1d > 3 * 0.001 and on (cluster) etcd_monitor:grpc_errors:ratio2h > 3 * 0.001)
-
       # An outage that had its own alert stays in the long windows after its repair. It
       # counts only if the failures go on.
       - alert: EtcdGRPCErrorsSlowBurn
+        # Fires when over 0.6 % of the requests fail over six hours, or 0.3 % over a day, and still do.
         expr: >-
           etcd_monitor:grpc_errors:slow_burn
           and on (cluster) etcd_monitor:grpc_requests:rate5m > 1
@@ -176,3 +135,15 @@ groups:
           run_on: the exporter's host, as root
           runbook_url: ${runbook_url}
           dashboard_url: ${cluster_dashboard}
+
+  # Requests over hours.
+  - name: etcd-monitor-requests-trends
+    interval: 1m
+    rules:
+      # 5 % of the error budget in six hours, or 10 % in a day.
+      - record: etcd_monitor:grpc_errors:slow_burn
+        expr: >-
+          sum_over_time(etcd_monitor:grpc_errors:rate5m[6h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[6h]) > 6 * 0.001
+          and sum_over_time(etcd_monitor:grpc_errors:rate5m[30m]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[30m]) > 6 * 0.001
+          or sum_over_time(etcd_monitor:grpc_errors:rate5m[1d]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[1d]) > 3 * 0.001
+          and sum_over_time(etcd_monitor:grpc_errors:rate5m[2h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[2h]) > 3 * 0.001

@@ -6,6 +6,7 @@ groups:
         expr: max by (cluster, member) (last_over_time(etcd_monitor_member_watchers[3m]))
 
       - alert: EtcdFileDescriptorsNearLimit
+        # Fires when a member uses over 80 % of its file descriptors.
         expr: >-
           max by (cluster, member) (
             last_over_time(etcd_monitor_member_open_fds[3m]) / last_over_time(etcd_monitor_member_max_fds[3m])
@@ -25,6 +26,7 @@ groups:
 
       # Silent unless --threshold.memory-bytes is set.
       - alert: EtcdMemoryHigh
+        # Fires when a member's resident memory exceeds `memory_bytes`.
         expr: >-
           max by (cluster, member) (last_over_time(etcd_monitor_member_resident_memory_bytes[3m]))
           > on (cluster) group_left () etcd_monitor:threshold{name="memory_bytes"}
@@ -44,6 +46,7 @@ groups:
       # GOMAXPROCS is only an upper bound for a container's limit, so the text gives cores and no share.
       # Silent for builds of etcd that do not report it.
       - alert: EtcdCPUHigh
+        # Fires when a member uses over 90 % of its CPUs.
         expr: >-
           max by (cluster, member) (
             rate(etcd_monitor_member_cpu_seconds_total[5m]) > 0.9 * last_over_time(etcd_monitor_member_gomaxprocs[3m])
@@ -63,6 +66,7 @@ groups:
           dashboard_url: ${cluster_dashboard}
 
       - alert: EtcdSlowWatchers
+        # Fires when a member has had slow watchers for ten minutes.
         expr: max by (cluster, member) (min_over_time(etcd_monitor_member_slow_watchers[10m])) > 0
         for: 5m
         labels: {severity: warning, origin: exporter, kind: slow_watchers, type: resource}
@@ -83,6 +87,7 @@ groups:
       # After a rolling restart, the same watchers are on fewer members, so their total must
       # have grown too.
       - alert: EtcdWatcherExplosion
+        # Fires when a member has more than `watchers`, and twice as many as a day ago.
         expr: >-
           etcd_monitor:watchers > on (cluster) group_left () etcd_monitor:threshold{name="watchers"}
           and on (cluster, member)
@@ -106,6 +111,62 @@ groups:
       - record: etcd_monitor:cluster_watchers
         expr: sum by (cluster) (etcd_monitor:watchers)
 
+      # A slow leak stays near the limits for days, so the alert holds itself until the number
+      # has settled. keep_firing_for bridges the restart of a member.
+      - alert: EtcdWatcherLeak
+        # Fires when a member has more than `watchers`, and their total has grown for three days.
+        expr: >-
+          max by (cluster) (etcd_monitor:cluster_watchers)
+          and on (cluster) (
+            etcd_monitor:watchers > on (cluster) group_left () etcd_monitor:threshold{name="watchers"}
+            and on (cluster) etcd_monitor:watchers_growing
+            or on (cluster) last_over_time(ALERTS{alertname="EtcdWatcherLeak",alertstate="firing"}[15m])
+          )
+          unless on (cluster) etcd_monitor:watchers_settled
+        for: 30m
+        keep_firing_for: 1h
+        labels: {severity: warning, origin: exporter, kind: watcher_explosion, type: resource}
+        annotations:
+          summary: 'The number of watchers in etcd cluster {{ $labels.cluster }} has been growing for days.'
+          description: >-
+            {{ $labels.cluster }} reached {{ $value | printf "%.0f" }} watchers after days of steady growth. Either a client is
+            leaking watchers, or new clients keep arriving. Each watcher uses memory.
+          resolved: 'The number of watchers in etcd cluster {{ $labels.cluster }} was growing steadily.'
+          command: ${diagnose}
+          run_on: the exporter's host, as root
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
+
+      # If etcd refuses to list the leases, those granted minus those revoked since a member
+      # started are a lower bound.
+      - alert: EtcdLeaseExplosion
+        # Fires when there are more than `leases`.
+        expr: >-
+          (
+            max by (cluster) (last_over_time(etcd_monitor_cluster_leases[10m]))
+            or max by (cluster) (
+              last_over_time(etcd_monitor_member_leases_granted_total[3m])
+              - last_over_time(etcd_monitor_member_leases_revoked_total[3m])
+            )
+          )
+          > on (cluster) etcd_monitor:threshold{name="leases"}
+        for: 15m
+        labels: {severity: warning, origin: exporter, kind: lease_explosion, type: resource}
+        annotations:
+          summary: 'etcd cluster {{ $labels.cluster }} has too many leases.'
+          description: >-
+            {{ $labels.cluster }} has at least {{ $value | printf "%.0f" }} leases. The leader has to renew and checkpoint
+            every one of them, and a new leader has to take them all over.
+          resolved: 'Leases were piling up in etcd cluster {{ $labels.cluster }}.'
+          command: etcd-monitor ctl ${cluster_flags} lease list | head -1
+          run_on: the exporter's host, as root
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
+
+  # Watchers over days.
+  - name: etcd-monitor-resources-trends
+    interval: 1m
+    rules:
       # The mean of a whole day has no daily rhythm, and little noise.
       - record: etcd_monitor:cluster_watchers:avg1d
         expr: avg_over_time(etcd_monitor:cluster_watchers[1d])
@@ -134,53 +195,3 @@ groups:
         expr: >-
           etcd_monitor:cluster_watchers:avg1d < 1.003 * last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 2d)
           or etcd_monitor:cluster_watchers < min_over_time(etcd_monitor:cluster_watchers[1h] offset 2d)
-
-      # A slow leak stays near the limits for days, so the alert holds itself until the number
-      # has settled. keep_firing_for bridges the restart of a member.
-      - alert: EtcdWatcherLeak
-        expr: >-
-          max by (cluster) (etcd_monitor:cluster_watchers)
-          and on (cluster) (
-            etcd_monitor:watchers > on (cluster) group_left () etcd_monitor:threshold{name="watchers"}
-            and on (cluster) etcd_monitor:watchers_growing
-            or on (cluster) last_over_time(ALERTS{alertname="EtcdWatcherLeak",alertstate="firing"}[15m])
-          )
-          unless on (cluster) etcd_monitor:watchers_settled
-        for: 30m
-        keep_firing_for: 1h
-        labels: {severity: warning, origin: exporter, kind: watcher_explosion, type: resource}
-        annotations:
-          summary: 'The number of watchers in etcd cluster {{ $labels.cluster }} has been growing for days.'
-          description: >-
-            {{ $labels.cluster }} reached {{ $value | printf "%.0f" }} watchers after days of steady growth. Either a client is
-            leaking watchers, or new clients keep arriving. Each watcher uses memory.
-          resolved: 'The number of watchers in etcd cluster {{ $labels.cluster }} was growing steadily.'
-          command: ${diagnose}
-          run_on: the exporter's host, as root
-          runbook_url: ${runbook_url}
-          dashboard_url: ${cluster_dashboard}
-
-      # If etcd refuses to list the leases, those granted minus those revoked since a member
-      # started are a lower bound.
-      - alert: EtcdLeaseExplosion
-        expr: >-
-          (
-            max by (cluster) (last_over_time(etcd_monitor_cluster_leases[10m]))
-            or max by (cluster) (
-              last_over_time(etcd_monitor_member_leases_granted_total[3m])
-              - last_over_time(etcd_monitor_member_leases_revoked_total[3m])
-            )
-          )
-          > on (cluster) etcd_monitor:threshold{name="leases"}
-        for: 15m
-        labels: {severity: warning, origin: exporter, kind: lease_explosion, type: resource}
-        annotations:
-          summary: 'etcd cluster {{ $labels.cluster }} has too many leases.'
-          description: >-
-            {{ $labels.cluster }} has at least {{ $value | printf "%.0f" }} leases. The leader has to renew and checkpoint
-            every one of them, and a new leader has to take them all over.
-          resolved: 'Leases were piling up in etcd cluster {{ $labels.cluster }}.'
-          command: etcd-monitor ctl ${cluster_flags} lease list | head -1
-          run_on: the exporter's host, as root
-          runbook_url: ${runbook_url}
-          dashboard_url: ${cluster_dashboard}

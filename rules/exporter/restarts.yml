@@ -1,6 +1,5 @@
 groups:
-  # Restarts between two scrapes, which EtcdLatencySLOBurn ignores. This is a separate group because
-  # the PrometheusRule that contains the alert has no room for it.
+  # Restarts between two scrapes, which EtcdLatencySLOBurn ignores.
   - name: etcd-monitor-restarts
     rules:
       # Members that have just restarted, although no scrape saw them down.

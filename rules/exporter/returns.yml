@@ -51,6 +51,7 @@ groups:
       # warning, even if the warning is muted again. Like group_wait, `for` gives the alert about a
       # cause time to fire first.
       - alert: EtcdWarningReturned
+        # Fires when a warning fires again after it ended while it was muted.
         expr: >-
           group by (cluster, name, member, instance, endpoint, file, subject) (
             etcd_monitor:warning_firing == 1 and last_over_time(etcd_monitor:warning_ended_muted[12h]) == 1

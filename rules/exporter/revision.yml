@@ -18,6 +18,7 @@ groups:
       # the earlier revision.
       # Tested in rules/tests/exporter_revision.yml.
       - alert: EtcdRevisionWentBack
+        # Fires when the cluster's revision has fallen in the last hour.
         expr: |-
           # starts
           # The exporter or Prometheus has seen the revision fall.
@@ -25,7 +26,7 @@ groups:
           or (
             # holds
             group by (cluster) (ALERTS{alertname="EtcdRevisionWentBack",alertstate="firing"})
-            and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor:unobserved)
+            and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor_cluster_has_quorum == 0)
           )
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: revision_went_back, type: data_consistency}
@@ -43,6 +44,7 @@ groups:
 
       # Tested in rules/tests/exporter_revision.yml.
       - alert: EtcdMemberDataDiffers
+        # Fires when a member has another revision than its peers at the same raft index.
         expr: |-
           # starts
           max by (cluster, member) (etcd_monitor_member_data_differs) == 1
@@ -51,7 +53,7 @@ groups:
             group by (cluster, member) (ALERTS{alertname="EtcdMemberDataDiffers",alertstate="firing"})
             and on (cluster, member) etcd_monitor:member_unseen
             # clears
-            unless on (cluster, member) etcd_monitor_member_data_differs
+            unless on (cluster, member) (etcd_monitor_member_data_differs unless on (cluster) etcd_monitor:cluster_unseen)
           )
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: member_data_differs, type: data_consistency}

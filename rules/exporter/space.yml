@@ -14,12 +14,10 @@ groups:
       - record: etcd_monitor:compact_revision
         expr: max by (cluster) (last_over_time(etcd_monitor_member_compact_revision[3m]))
 
-      # While no exporter monitors the cluster, the last value is carried over. That costs
-      # much less than a range of a day.
+      # The quotient comes first, so that the larger quota of another cluster with the same name cannot hide a full database.
       - record: etcd_monitor:db_quota_ratio
         expr: >-
-          etcd_monitor:db_size_bytes / on (cluster, member) etcd_monitor:db_quota_bytes
-          or on (cluster, member) (last_over_time(etcd_monitor:db_quota_ratio[15m]) and on (cluster) etcd_monitor:unobserved)
+          max by (cluster, member) (last_over_time(etcd_monitor_member_db_size_bytes[3m]) / last_over_time(etcd_monitor_member_db_quota_bytes[3m]))
 
       # etcd raises NOSPACE by the size of the whole file, not by the part in use.
       # Without a quota the exporter reports +Inf, and the ratio is 0.
@@ -28,6 +26,7 @@ groups:
       # EtcdAlarmActive began, it keeps firing until that has ended. It counts as sent a minute
       # after its `for` has elapsed.
       - alert: EtcdDatabaseNearQuota
+        # Fires when the file exceeds `db_quota_ratio_warning` of its quota, or leaves less than `min_disk_space_percent` free.
         expr: >-
           etcd_monitor:db_quota_ratio and on (cluster, member) (
             etcd_monitor:db_quota_ratio > on (cluster) group_left () min by (cluster) (
@@ -36,7 +35,6 @@ groups:
             or ALERTS_FOR_STATE{alertname="EtcdDatabaseNearQuota",kind="database_near_quota",severity="warning"} + 11 * 60
             < on (cluster) group_left () min by (cluster) (ALERTS_FOR_STATE{alertname="EtcdAlarmActive",alarm="NOSPACE"})
           )
-          and on (cluster, member) etcd_monitor:db_size_bytes
         for: 10m
         labels: {severity: warning, origin: exporter, kind: database_near_quota, type: disk_usage}
         annotations:
@@ -51,20 +49,14 @@ groups:
           runbook_url: ${runbook_url}
           dashboard_url: ${cluster_dashboard}
 
-      # The ratio if it is above the critical limit, 0 if it is not, and absent if that is unknown.
-      - record: etcd_monitor:db_quota_ratio:critical
-        expr: >-
-          etcd_monitor:db_quota_ratio * on (cluster, member) (
-            etcd_monitor:db_quota_ratio > bool on (cluster) group_left () etcd_monitor:threshold{name="db_quota_ratio_critical"}
-          )
-
       # This page does not begin once the database is full, because it would come too late.
       # Tested in rules/tests/exporter_all_database.yml.
       - alert: EtcdDatabaseNearQuota
+        # Fires when the file exceeds `db_quota_ratio_critical` of its quota, and is not full yet.
         expr: |-
           # starts
           (
-            max by (cluster, member) (etcd_monitor:db_quota_ratio:critical) > 0
+            max by (cluster, member) (etcd_monitor:db_quota_ratio > on (cluster) group_left () etcd_monitor:threshold{name="db_quota_ratio_critical"})
             # A NOSPACE alarm keeps this page from starting, but does not end it.
             unless on (cluster) (
               ALERTS{alertname="EtcdAlarmActive",alarm="NOSPACE"}
@@ -74,9 +66,12 @@ groups:
           or (
             # holds
             0 * group by (cluster, member) (ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing",severity="critical"})
-            and on (cluster, member) last_over_time(etcd_monitor:member_unseen[3m])
-            # clears
-            unless on (cluster, member) etcd_monitor:db_quota_ratio:critical == 0
+            and on (cluster) etcd_monitor:cluster_unseen
+          )
+          or (
+            # It also holds while the member is listed without a size.
+            0 * group by (cluster, member) (ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing",severity="critical"})
+            and on (cluster, member) etcd_monitor_member_configured unless on (cluster, member) etcd_monitor:db_quota_ratio
           )
         for: 5m
         labels: {severity: critical, origin: exporter, kind: database_near_quota, type: disk_usage}
@@ -95,6 +90,7 @@ groups:
 
       # A limit in bytes, independent of the quota.
       - alert: EtcdDatabaseNearQuota
+        # Fires when the file exceeds `max_database_size_mb`.
         expr: >-
           etcd_monitor:db_size_bytes
           > on (cluster) group_left () etcd_monitor:threshold{name="max_db_size_bytes"}
@@ -117,6 +113,7 @@ groups:
       # EtcdDatabaseNearQuota fires. The data is from the last census that a backup job
       # has pushed, if that is less than two days old.
       - alert: EtcdDatabaseResourceLarge
+        # Fires when one resource in a recent census takes half of `db_quota_ratio_warning` of the quota.
         expr: >-
           max by (cluster, resource) (etcd_monitor_census_resource_bytes{resource!="other"})
           / on (cluster) group_left () min by (cluster) (etcd_monitor:db_quota_bytes)
@@ -139,6 +136,7 @@ groups:
       # the space in use: a large, nearly empty file is exactly the case that
       # matters.
       - alert: EtcdDatabaseFragmented
+        # Fires when more than half of the file, and more than 200 MiB, is free.
         expr: >-
           etcd_monitor:db_size_bytes - on (cluster, member) etcd_monitor:db_in_use_bytes > 209715200
           and on (cluster, member)
@@ -159,6 +157,7 @@ groups:
       # Only for clusters that have been compacted before. Some are never compacted
       # on purpose; for those, the alerts on the size are enough.
       - alert: EtcdCompactionStalled
+        # Fires when a cluster that was compacted before adds 10,000 revisions in two hours without a compaction.
         expr: >-
           etcd_monitor:revision - on (cluster) (etcd_monitor:revision offset 2h) > 10000
           and on (cluster) changes(etcd_monitor:compact_revision[2h]) == 0

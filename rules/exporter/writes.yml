@@ -24,6 +24,7 @@ groups:
       # one alert. In a nearly idle cluster, one or two slow writes in five minutes are not enough.
       # With native histograms, the number of proposals replaces the number of writes.
       - alert: EtcdWritesSlow
+        # Fires when over a tenth of a member's writes take more than a second.
         expr: >-
           max by (cluster) (
             etcd_monitor:writes_slow:ratio5m > 0.1

@@ -1,6 +1,6 @@
 # A value exactly at the limit is allowed, the next one is not. '1x3' is 1 1 1 1.
 rule_files: [../etcd-monitor.rules.yml]
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-identity, etcd-monitor-yesterday, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-growth-trends, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-probes, etcd-monitor-probes-trends, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-requests-trends, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-resources-trends, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
 evaluation_interval: 1m
 
 tests:
@@ -13,6 +13,7 @@ tests:
       - {series: 'etcd_monitor_cluster_up{cluster="on",instance="a:8080",job="etcd-monitor"}', values: '1x2'}
       - {series: 'etcd_monitor_cluster_up{cluster="above",instance="a:8080",job="etcd-monitor"}', values: '1x2'}
       - {series: 'etcd_monitor_cluster_up{cluster="two",instance="a:8080",job="etcd-monitor"}', values: '1x2'}
+      - {series: 'etcd_monitor_threshold{cluster="two",name="max_leader_changes_per_hour",instance="a:8080",job="etcd-monitor"}', values: '3x2'}
       - {series: 'etcd_monitor_threshold{cluster="below",name="max_leader_changes_per_hour",instance="a:8080",job="etcd-monitor"}', values: '5x2'}
       - {series: 'etcd_monitor_cluster_voters{cluster="below",instance="a:8080",job="etcd-monitor"}', values: '3x2'}
       - {series: 'etcd_monitor_cluster_leader_changes_total{cluster="below",instance="a:8080",job="etcd-monitor"}', values: '10 10 14'}
@@ -32,10 +33,24 @@ tests:
     interval: 1m
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="eighty",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
+      - {series: 'etcd_monitor_threshold{cluster="eighty",name="max_db_size_bytes",instance="a:8080",job="etcd-monitor"}', values: '8589934592x20'}
+      - {series: 'etcd_monitor_threshold{cluster="eighty",name="min_free_quota_ratio",instance="a:8080",job="etcd-monitor"}', values: '0.1x20'}
+      - {series: 'etcd_monitor_threshold{cluster="eighty",name="db_quota_ratio_warning",instance="a:8080",job="etcd-monitor"}', values: '0.8x20'}
+      - {series: 'etcd_monitor_threshold{cluster="eighty",name="db_quota_ratio_critical",instance="a:8080",job="etcd-monitor"}', values: '0.95x20'}
       - {series: 'etcd_monitor_cluster_up{cluster="ninety",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
+      - {series: 'etcd_monitor_threshold{cluster="ninety",name="max_db_size_bytes",instance="a:8080",job="etcd-monitor"}', values: '8589934592x20'}
+      - {series: 'etcd_monitor_threshold{cluster="ninety",name="min_free_quota_ratio",instance="a:8080",job="etcd-monitor"}', values: '0.1x20'}
+      - {series: 'etcd_monitor_threshold{cluster="ninety",name="db_quota_ratio_critical",instance="a:8080",job="etcd-monitor"}', values: '0.95x20'}
       - {series: 'etcd_monitor_cluster_up{cluster="ninetyfive",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
+      - {series: 'etcd_monitor_threshold{cluster="ninetyfive",name="max_db_size_bytes",instance="a:8080",job="etcd-monitor"}', values: '8589934592x20'}
+      - {series: 'etcd_monitor_threshold{cluster="ninetyfive",name="min_free_quota_ratio",instance="a:8080",job="etcd-monitor"}', values: '0.1x20'}
+      - {series: 'etcd_monitor_threshold{cluster="ninetyfive",name="db_quota_ratio_warning",instance="a:8080",job="etcd-monitor"}', values: '0.8x20'}
+      - {series: 'etcd_monitor_threshold{cluster="ninetyfive",name="db_quota_ratio_critical",instance="a:8080",job="etcd-monitor"}', values: '0.95x20'}
       - {series: 'etcd_monitor_cluster_up{cluster="other",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
       - {series: 'etcd_monitor_cluster_up{cluster="size",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
+      - {series: 'etcd_monitor_threshold{cluster="size",name="min_free_quota_ratio",instance="a:8080",job="etcd-monitor"}', values: '0.1x20'}
+      - {series: 'etcd_monitor_threshold{cluster="size",name="db_quota_ratio_warning",instance="a:8080",job="etcd-monitor"}', values: '0.8x20'}
+      - {series: 'etcd_monitor_threshold{cluster="size",name="db_quota_ratio_critical",instance="a:8080",job="etcd-monitor"}', values: '0.95x20'}
       - {series: 'etcd_monitor_threshold{cluster="ninety",name="db_quota_ratio_warning",instance="a:8080",job="etcd-monitor"}', values: '2x20'}
       - {series: 'etcd_monitor_threshold{cluster="other",name="db_quota_ratio_warning",instance="a:8080",job="etcd-monitor"}', values: '0.5x20'}
       - {series: 'etcd_monitor_threshold{cluster="other",name="db_quota_ratio_critical",instance="a:8080",job="etcd-monitor"}', values: '0.5x20'}

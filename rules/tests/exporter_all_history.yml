@@ -1,7 +1,7 @@
 # Alerts that require enough history. There is a sample every two minutes. '0+5x3'
 # is 0 5 10 15, and _ for a missing sample.
 rule_files: [../etcd-monitor.rules.yml]
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-identity, etcd-monitor-yesterday, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-growth-trends, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-probes, etcd-monitor-probes-trends, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-requests-trends, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-resources-trends, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
 evaluation_interval: 5m
 
 tests:
@@ -10,21 +10,25 @@ tests:
   - name: a gap at the time that the rules look back to
     interval: 2m
     input_series:
-      - {series: 'etcd_monitor_member_grpc_requests_total{cluster="five before half an hour",member="m1",service="etcdserverpb.KV",method="Put",code="OK",instance="a:8080",job="etcd-monitor"}', values: '0+9000x87 _x5 837000+9000x12'}
-      - {series: 'etcd_monitor_member_grpc_requests_total{cluster="five before half an hour",member="m1",service="etcdserverpb.KV",method="Put",code="Internal",instance="a:8080",job="etcd-monitor"}', values: '0+3000x87 _x5 279000+3000x12'}
+      - {series: 'etcd_monitor_member_requests_total{cluster="five before half an hour",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0+12000x87 _x5 1116000+12000x12'}
+      - {series: 'etcd_monitor_member_request_errors_total{cluster="five before half an hour",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0+3000x87 _x5 279000+3000x12'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="five before half an hour",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+90x87 _x5 8370+90x12'}
+      - {series: 'etcd_monitor_probes_slow_total{cluster="five before half an hour",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0x87 _x5 0x12'}
       - {series: 'etcd_monitor_probe_errors_total{cluster="five before half an hour",member="m1",op="write",reason="timeout",instance="a:8080",job="etcd-monitor"}', values: '0+30x87 _x5 2790+30x12'}
-      - {series: 'etcd_monitor_member_grpc_requests_total{cluster="ten before half an hour",member="m1",service="etcdserverpb.KV",method="Put",code="OK",instance="a:8080",job="etcd-monitor"}', values: '0+9000x85 _x7 837000+9000x12'}
-      - {series: 'etcd_monitor_member_grpc_requests_total{cluster="ten before half an hour",member="m1",service="etcdserverpb.KV",method="Put",code="Internal",instance="a:8080",job="etcd-monitor"}', values: '0+3000x85 _x7 279000+3000x12'}
+      - {series: 'etcd_monitor_member_requests_total{cluster="ten before half an hour",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0+12000x85 _x7 1116000+12000x12'}
+      - {series: 'etcd_monitor_member_request_errors_total{cluster="ten before half an hour",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0+3000x85 _x7 279000+3000x12'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="ten before half an hour",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+90x85 _x7 8370+90x12'}
+      - {series: 'etcd_monitor_probes_slow_total{cluster="ten before half an hour",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0x85 _x7 0x12'}
       - {series: 'etcd_monitor_probe_errors_total{cluster="ten before half an hour",member="m1",op="write",reason="timeout",instance="a:8080",job="etcd-monitor"}', values: '0+30x85 _x7 2790+30x12'}
-      - {series: 'etcd_monitor_member_grpc_requests_total{cluster="five before three hours",member="m1",service="etcdserverpb.KV",method="Put",code="OK",instance="a:8080",job="etcd-monitor"}', values: '0+9000x12 _x5 162000+9000x87'}
-      - {series: 'etcd_monitor_member_grpc_requests_total{cluster="five before three hours",member="m1",service="etcdserverpb.KV",method="Put",code="Internal",instance="a:8080",job="etcd-monitor"}', values: '0+3000x12 _x5 54000+3000x87'}
+      - {series: 'etcd_monitor_member_requests_total{cluster="five before three hours",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0+12000x12 _x5 216000+12000x87'}
+      - {series: 'etcd_monitor_member_request_errors_total{cluster="five before three hours",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0+3000x12 _x5 54000+3000x87'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="five before three hours",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+90x12 _x5 1620+90x87'}
+      - {series: 'etcd_monitor_probes_slow_total{cluster="five before three hours",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0x12 _x5 0x87'}
       - {series: 'etcd_monitor_probe_errors_total{cluster="five before three hours",member="m1",op="write",reason="timeout",instance="a:8080",job="etcd-monitor"}', values: '0+30x12 _x5 540+30x87'}
-      - {series: 'etcd_monitor_member_grpc_requests_total{cluster="ten before three hours",member="m1",service="etcdserverpb.KV",method="Put",code="OK",instance="a:8080",job="etcd-monitor"}', values: '0+9000x10 _x7 162000+9000x87'}
-      - {series: 'etcd_monitor_member_grpc_requests_total{cluster="ten before three hours",member="m1",service="etcdserverpb.KV",method="Put",code="Internal",instance="a:8080",job="etcd-monitor"}', values: '0+3000x10 _x7 54000+3000x87'}
+      - {series: 'etcd_monitor_member_requests_total{cluster="ten before three hours",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0+12000x10 _x7 216000+12000x87'}
+      - {series: 'etcd_monitor_member_request_errors_total{cluster="ten before three hours",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0+3000x10 _x7 54000+3000x87'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="ten before three hours",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+90x10 _x7 1620+90x87'}
+      - {series: 'etcd_monitor_probes_slow_total{cluster="ten before three hours",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0x10 _x7 0x87'}
       - {series: 'etcd_monitor_probe_errors_total{cluster="ten before three hours",member="m1",op="write",reason="timeout",instance="a:8080",job="etcd-monitor"}', values: '0+30x10 _x7 540+30x87'}
     promql_expr_test:
       - eval_time: 3h30m

@@ -1,7 +1,7 @@
 # The state of one cluster or member must not affect the alerts of others. If
 # exporters disagree, the rules decide which one counts. '1x3' is 1 1 1 1.
 rule_files: [../etcd-monitor.rules.yml]
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-identity, etcd-monitor-yesterday, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-growth-trends, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-probes, etcd-monitor-probes-trends, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-requests-trends, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-resources-trends, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
 evaluation_interval: 30s
 
 tests:
@@ -12,21 +12,25 @@ tests:
     interval: 30s
     input_series:
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="one sees more",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="one sees more",subject="name",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
       - {series: 'etcd_monitor_cluster_failure_tolerance{cluster="one sees more",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
       - {series: 'etcd_monitor_cluster_voters{cluster="one sees more",instance="a:8080",job="etcd-monitor"}', values: '3x20'}
       - {series: 'etcd_monitor_cluster_voters_up{cluster="one sees more",instance="a:8080",job="etcd-monitor"}', values: '3x20'}
       - {series: 'etcd_monitor_cluster_voters_confirmed{cluster="one sees more",instance="a:8080",job="etcd-monitor"}', values: '3x20'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="one sees more",instance="b:8080",job="etcd-monitor"}', values: '1x20'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="one sees more",subject="name",instance="b:8080",job="etcd-monitor"}', values: '1x20'}
       - {series: 'etcd_monitor_cluster_failure_tolerance{cluster="one sees more",instance="b:8080",job="etcd-monitor"}', values: '0x20'}
       - {series: 'etcd_monitor_cluster_voters{cluster="one sees more",instance="b:8080",job="etcd-monitor"}', values: '3x20'}
       - {series: 'etcd_monitor_cluster_voters_up{cluster="one sees more",instance="b:8080",job="etcd-monitor"}', values: '1x20'}
       - {series: 'etcd_monitor_cluster_voters_confirmed{cluster="one sees more",instance="b:8080",job="etcd-monitor"}', values: '2x20'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="no tolerance",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="no tolerance",subject="name",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
       - {series: 'etcd_monitor_cluster_failure_tolerance{cluster="no tolerance",instance="a:8080",job="etcd-monitor"}', values: '0x20'}
       - {series: 'etcd_monitor_cluster_voters{cluster="no tolerance",instance="a:8080",job="etcd-monitor"}', values: '3x20'}
       - {series: 'etcd_monitor_cluster_voters_up{cluster="no tolerance",instance="a:8080",job="etcd-monitor"}', values: '2x20'}
       - {series: 'etcd_monitor_cluster_voters_confirmed{cluster="no tolerance",instance="a:8080",job="etcd-monitor"}', values: '2x20'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="no tolerance",instance="b:8080",job="etcd-monitor"}', values: '0x20'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="no tolerance",subject="name",instance="b:8080",job="etcd-monitor"}', values: '1x20'}
       - {series: 'etcd_monitor_cluster_failure_tolerance{cluster="no tolerance",instance="b:8080",job="etcd-monitor"}', values: '-1x20'}
       - {series: 'etcd_monitor_cluster_voters{cluster="no tolerance",instance="b:8080",job="etcd-monitor"}', values: '2x20'}
       - {series: 'etcd_monitor_cluster_voters_up{cluster="no tolerance",instance="b:8080",job="etcd-monitor"}', values: '2x20'}
@@ -71,9 +75,13 @@ tests:
       - {series: 'etcd_monitor_member_partition_suspected{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor"}', values: '0x10'}
       - {series: 'etcd_monitor_member_partition_suspected{cluster="prod",member="m2",instance="b:8080",job="etcd-monitor"}', values: '0x10'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x10'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="prod",subject="name",instance="a:8080",job="etcd-monitor"}', values: '1x10'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="b:8080",job="etcd-monitor"}', values: '0x10'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="prod",subject="name",instance="b:8080",job="etcd-monitor"}', values: '1x10'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="down",instance="a:8080",job="etcd-monitor"}', values: '0x10'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="down",subject="name",instance="a:8080",job="etcd-monitor"}', values: '1x10'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="down",instance="b:8080",job="etcd-monitor"}', values: '0x10'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="down",subject="name",instance="b:8080",job="etcd-monitor"}', values: '1x10'}
       - {series: 'etcd_monitor_member_partition_suspected{cluster="down",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1x10'}
       - {series: 'etcd_monitor_member_partition_suspected{cluster="down",member="m1",instance="b:8080",job="etcd-monitor"}', values: '0x10'}
     promql_expr_test:
@@ -89,13 +97,19 @@ tests:
     interval: 30s
     input_series:
       - {series: 'etcd_monitor_member_up{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0x20'}
+      - {series: 'etcd_monitor_member_down{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
       - {series: 'etcd_monitor_member_up{cluster="prod",member="m1",instance="b:8080",job="etcd-monitor"}', values: '0x20'}
+      - {series: 'etcd_monitor_member_down{cluster="prod",member="m1",instance="b:8080",job="etcd-monitor"}', values: '1x20'}
       - {series: 'etcd_monitor_member_defrag_inflight{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
       - {series: 'etcd_monitor_member_defrag_inflight{cluster="prod",member="m1",instance="b:8080",job="etcd-monitor"}', values: '0x20'}
       - {series: 'etcd_monitor_member_up{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor"}', values: '0x20'}
+      - {series: 'etcd_monitor_member_down{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
       - {series: 'etcd_monitor_member_up{cluster="prod",member="m2",instance="b:8080",job="etcd-monitor"}', values: '1x20'}
+      - {series: 'etcd_monitor_member_down{cluster="prod",member="m2",instance="b:8080",job="etcd-monitor"}', values: '0x20'}
       - {series: 'etcd_monitor_member_up{cluster="prod",member="m3",instance="a:8080",job="etcd-monitor"}', values: '0x20'}
+      - {series: 'etcd_monitor_member_down{cluster="prod",member="m3",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
       - {series: 'etcd_monitor_member_up{cluster="prod",member="m3",instance="b:8080",job="etcd-monitor"}', values: '0x20'}
+      - {series: 'etcd_monitor_member_down{cluster="prod",member="m3",instance="b:8080",job="etcd-monitor"}', values: '1x20'}
     promql_expr_test:
       - eval_time: 5m
         expr: count by (cluster, member, alertstate) (ALERTS{alertname="EtcdMemberDown"})

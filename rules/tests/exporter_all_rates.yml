@@ -1,7 +1,7 @@
 # Quantiles, rates, and the samples that they need. There is a sample every minute,
 # so a rate over five minutes sees four steps. '0+5x3' is 0 5 10 15.
 rule_files: [../etcd-monitor.rules.yml]
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-identity, etcd-monitor-yesterday, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-growth-trends, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-probes, etcd-monitor-probes-trends, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-requests-trends, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-resources-trends, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
 evaluation_interval: 1m
 
 tests:
@@ -89,42 +89,16 @@ tests:
       - {series: 'etcd_monitor_cluster_up{cluster="dev",instance="a:8080",job="etcd-monitor"}', values: '1x10'}
       - {series: 'etcd_monitor_threshold{cluster="prod",name="backend_commit_p99_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.1x10'}
       - {series: 'etcd_monitor_threshold{cluster="dev",name="backend_commit_p99_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.128x10'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m1",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+1000x8 8960+960x1'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m1",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+1000x10'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m1",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+1000x10'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_count{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1000+1000x10'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m2",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m2",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m2",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_count{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor"}', values: '1000+100x10'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m2",le="0.1",instance="b:8080",job="etcd-monitor"}', values: '0+50x10'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m2",le="0.2",instance="b:8080",job="etcd-monitor"}', values: '0+100x10'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m2",le="+Inf",instance="b:8080",job="etcd-monitor"}', values: '0+100x10'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_count{cluster="prod",member="m2",instance="b:8080",job="etcd-monitor"}', values: '1000x10'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m3",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m3",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x10'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m3",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x10'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_count{cluster="prod",member="m3",instance="a:8080",job="etcd-monitor"}', values: '1000+6x10'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m4",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m4",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x10'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m4",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x10'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_count{cluster="prod",member="m4",instance="a:8080",job="etcd-monitor"}', values: '1000+5.7x10'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m5",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m5",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x10'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m5",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x10'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_count{cluster="prod",member="m5",instance="a:8080",job="etcd-monitor"}', values: '1000+6.3x10'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m6",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m6",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x10'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m6",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x10'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_count{cluster="prod",member="m6",instance="a:8080",job="etcd-monitor"}', values: '1000x6 1040 1040x2'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="dev",member="m4",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="dev",member="m4",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x10'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="dev",member="m4",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x10'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_count{cluster="dev",member="m4",instance="a:8080",job="etcd-monitor"}', values: '1000+200x10'}
+      - {series: 'etcd_monitor_member_backend_commit_p99_floor_seconds{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '_ 0.064x8 0.128'}
+      - {series: 'etcd_monitor_member_backend_commit_p99_floor_seconds{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor"}', values: '_ 0.064x9'}
+      - {series: 'etcd_monitor_member_backend_commit_p99_floor_seconds{cluster="prod",member="m2",instance="b:8080",job="etcd-monitor"}', values: '_ 0.128x9'}
+      - {series: 'etcd_monitor_member_backend_commit_p99_floor_seconds{cluster="prod",member="m3",instance="a:8080",job="etcd-monitor"}', values: '_ 0.128x9'}
+      - {series: 'etcd_monitor_member_backend_commit_p99_floor_seconds{cluster="prod",member="m4",instance="a:8080",job="etcd-monitor"}', values: '_ 0.128x9'}
+      - {series: 'etcd_monitor_member_backend_commit_p99_floor_seconds{cluster="prod",member="m5",instance="a:8080",job="etcd-monitor"}', values: '_ 0.128x9'}
+      - {series: 'etcd_monitor_member_backend_commit_p99_floor_seconds{cluster="prod",member="m6",instance="a:8080",job="etcd-monitor"}', values: '_ 0.128x9'}
+      - {series: 'etcd_monitor_member_backend_commit_p99_floor_seconds{cluster="dev",member="m4",instance="a:8080",job="etcd-monitor"}', values: '_ 0.128x9'}
       # If all are slower than the highest bound, the result is that bound.
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m8",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0x10'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m8",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_count{cluster="prod",member="m8",instance="a:8080",job="etcd-monitor"}', values: '1000+100x10'}
+      - {series: 'etcd_monitor_member_backend_commit_p99_floor_seconds{cluster="prod",member="m8",instance="a:8080",job="etcd-monitor"}', values: '_ 0.1x9'}
     promql_expr_test:
       - eval_time: 10m
         expr: round(etcd_monitor:backend_commit_seconds:p99, 0.001)
@@ -149,20 +123,11 @@ tests:
   - name: round trips to peers
     interval: 1m
     input_series:
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="above",le="0.2048",instance="a:8080",job="etcd-monitor"}', values: '0+1000x5 5240+240x4'}
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="above",le="0.4096",instance="a:8080",job="etcd-monitor"}', values: '0+1000x10'}
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="above",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+1000x10'}
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="below",le="0.2048",instance="a:8080",job="etcd-monitor"}', values: '0+1000x5 5260+260x4'}
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="below",le="0.4096",instance="a:8080",job="etcd-monitor"}', values: '0+1000x10'}
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="below",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+1000x10'}
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="on",le="0.2048",instance="a:8080",job="etcd-monitor"}', values: '0x10'}
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="on",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="disputed",le="0.2048",instance="a:8080",job="etcd-monitor"}', values: '0+30x10'}
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="disputed",le="0.4096",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="disputed",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="disputed",le="0.2048",instance="b:8080",job="etcd-monitor"}', values: '0+10x10'}
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="disputed",le="0.4096",instance="b:8080",job="etcd-monitor"}', values: '0+100x10'}
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="disputed",le="+Inf",instance="b:8080",job="etcd-monitor"}', values: '0+100x10'}
+      - {series: 'etcd_monitor_member_peer_round_trip_p25_floor_seconds{cluster="prod",member="m1",peer="above",instance="a:8080",job="etcd-monitor"}', values: '_ 0.0256x4 0.0512x1 0.1024 0.2048x1'}
+      - {series: 'etcd_monitor_member_peer_round_trip_p25_floor_seconds{cluster="prod",member="m1",peer="below",instance="a:8080",job="etcd-monitor"}', values: '_ 0.0256x4 0.0512x1 0.1024x2'}
+      - {series: 'etcd_monitor_member_peer_round_trip_p25_floor_seconds{cluster="prod",member="m1",peer="on",instance="a:8080",job="etcd-monitor"}', values: '_ 0.2048x9'}
+      - {series: 'etcd_monitor_member_peer_round_trip_p25_floor_seconds{cluster="prod",member="m1",peer="disputed",instance="a:8080",job="etcd-monitor"}', values: '_ 0.1024x9'}
+      - {series: 'etcd_monitor_member_peer_round_trip_p25_floor_seconds{cluster="prod",member="m1",peer="disputed",instance="b:8080",job="etcd-monitor"}', values: '_ 0.2048x9'}
     promql_expr_test:
       - eval_time: 10m
         expr: count by (cluster, member, peer) (ALERTS{alertname="EtcdPeerRoundTripSlow"})
@@ -177,58 +142,47 @@ tests:
     interval: 1m
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.1x20'}
       - {series: 'etcd_monitor_cluster_up{cluster="dev",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
       - {series: 'etcd_monitor_threshold{cluster="dev",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.1x20'}
       - {series: 'etcd_monitor_threshold{cluster="dev",name="backend_commit_p99_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.128x20'}
       - {series: 'etcd_monitor_threshold{cluster="prod",name="backend_commit_p99_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.1x20'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m1",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x20'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m1",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m1",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_count{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1000+200x20'}
+      - {series: 'etcd_monitor_member_backend_commit_p99_floor_seconds{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '_ 0.128x19'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x20'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+200x20'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m2",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x20'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m2",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m2",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_count{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor"}', values: '1000+200x20'}
+      - {series: 'etcd_monitor_probes_slow_total{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+100x20'}
+      - {series: 'etcd_monitor_member_backend_commit_p99_floor_seconds{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor"}', values: '_ 0.128x19'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m2",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x20'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m2",op="write",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m2",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m2",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+200x20'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m3",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x20'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m3",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m3",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_count{cluster="prod",member="m3",instance="a:8080",job="etcd-monitor"}', values: '1000+200x20'}
+      - {series: 'etcd_monitor_probes_slow_total{cluster="prod",member="m2",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+100x20'}
+      - {series: 'etcd_monitor_member_backend_commit_p99_floor_seconds{cluster="prod",member="m3",instance="a:8080",job="etcd-monitor"}', values: '_ 0.128x19'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m3",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x20'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m3",op="write",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m3",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m3",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+200x20'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="dev",member="m1",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x20'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="dev",member="m1",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="dev",member="m1",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_count{cluster="dev",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1000+200x20'}
+      - {series: 'etcd_monitor_probes_slow_total{cluster="prod",member="m3",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+100x20'}
+      - {series: 'etcd_monitor_member_backend_commit_p99_floor_seconds{cluster="dev",member="m1",instance="a:8080",job="etcd-monitor"}', values: '_ 0.128x19'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="dev",member="m1",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x20'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="dev",member="m1",op="write",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="dev",member="m1",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="dev",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+200x20'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="dev",member="m2",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x20'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="dev",member="m2",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="dev",member="m2",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_count{cluster="dev",member="m2",instance="a:8080",job="etcd-monitor"}', values: '1000+200x20'}
+      - {series: 'etcd_monitor_probes_slow_total{cluster="dev",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+100x20'}
+      - {series: 'etcd_monitor_member_backend_commit_p99_floor_seconds{cluster="dev",member="m2",instance="a:8080",job="etcd-monitor"}', values: '_ 0.128x19'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="dev",member="m2",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x20'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="dev",member="m2",op="write",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="dev",member="m2",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="dev",member="m2",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+200x20'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="dev",member="m3",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x20'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="dev",member="m3",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="dev",member="m3",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_count{cluster="dev",member="m3",instance="a:8080",job="etcd-monitor"}', values: '1000+200x20'}
+      - {series: 'etcd_monitor_probes_slow_total{cluster="dev",member="m2",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+100x20'}
+      - {series: 'etcd_monitor_member_backend_commit_p99_floor_seconds{cluster="dev",member="m3",instance="a:8080",job="etcd-monitor"}', values: '_ 0.128x19'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="dev",member="m3",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x20'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="dev",member="m3",op="write",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="dev",member="m3",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x20'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="dev",member="m3",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+200x20'}
+      - {series: 'etcd_monitor_probes_slow_total{cluster="dev",member="m3",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+100x20'}
       - {series: 'etcd_monitor_member_defrag_inflight{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
       - {series: 'etcd_monitor_member_defrag_inflight{cluster="prod",member="m1",instance="b:8080",job="etcd-monitor"}', values: '0x20'}
       - {series: 'etcd_monitor_member_defrag_inflight{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor"}', values: '0x12 1 0x6'}
@@ -258,6 +212,7 @@ tests:
     input_series:
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x25'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="b:8080",job="etcd-monitor"}', values: '0x25'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="prod",subject="name",instance="b:8080",job="etcd-monitor"}', values: '1x25'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="recent",instance="a:8080",job="etcd-monitor"}', values: '1x12 0 1x12'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="past",instance="a:8080",job="etcd-monitor"}', values: '1x4 0 1x20'}
       - {series: 'etcd_monitor_member_proposals_failed_total{cluster="prod",member="above",instance="a:8080",job="etcd-monitor"}', values: '1000+1.125x25'}
@@ -275,6 +230,8 @@ tests:
       - {series: 'etcd_monitor_cluster_membership_changes_total{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '3x25'}
       - {series: 'etcd_monitor_cluster_membership_changes_total{cluster="prod",instance="b:8080",job="etcd-monitor"}', values: '3x15 4x9'}
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x25'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="max_pending_proposals",instance="a:8080",job="etcd-monitor"}', values: '100x25'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="prod",subject="name",instance="a:8080",job="etcd-monitor"}', values: '1x25'}
       - {series: 'etcd_monitor_cluster_up{cluster="dev",instance="a:8080",job="etcd-monitor"}', values: '1x25'}
       - {series: 'etcd_monitor_threshold{cluster="dev",name="max_pending_proposals",instance="a:8080",job="etcd-monitor"}', values: '300x25'}
       - {series: 'etcd_monitor_member_proposals_pending{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '200x25'}
@@ -308,25 +265,17 @@ tests:
   - name: which requests count, and which count as failed
     interval: 1m
     input_series:
-      - {series: 'etcd_monitor_member_grpc_requests_total{cluster="prod",member="m1",service="etcdserverpb.KV",method="Range",code="Unknown",instance="a:8080",job="etcd-monitor"}', values: '1e+06+60x10'}
-      - {series: 'etcd_monitor_member_grpc_requests_total{cluster="prod",member="m1",service="etcdserverpb.KV",method="Range",code="Unknown",instance="b:8080",job="etcd-monitor"}', values: '1e+06+30x10'}
-      - {series: 'etcd_monitor_member_grpc_requests_total{cluster="prod",member="m1",service="etcdserverpb.KV",method="Range",code="ResourceExhausted",instance="a:8080",job="etcd-monitor"}', values: '1e+06+120x10'}
-      - {series: 'etcd_monitor_member_grpc_requests_total{cluster="prod",member="m1",service="etcdserverpb.KV",method="Range",code="Internal",instance="a:8080",job="etcd-monitor"}', values: '1e+06+240x10'}
-      - {series: 'etcd_monitor_member_grpc_requests_total{cluster="prod",member="m1",service="etcdserverpb.KV",method="Range",code="Unavailable",instance="a:8080",job="etcd-monitor"}', values: '1e+06+480x10'}
-      - {series: 'etcd_monitor_member_grpc_requests_total{cluster="prod",member="m1",service="etcdserverpb.KV",method="Range",code="DataLoss",instance="a:8080",job="etcd-monitor"}', values: '1e+06+960x10'}
-      - {series: 'etcd_monitor_member_grpc_requests_total{cluster="prod",member="m1",service="etcdserverpb.KV",method="Range",code="DeadlineExceeded",instance="a:8080",job="etcd-monitor"}', values: '1e+06+1920x10'}
-      - {series: 'etcd_monitor_member_grpc_requests_total{cluster="prod",member="m2",service="etcdserverpb.KV",method="Range",code="Unknown",instance="a:8080",job="etcd-monitor"}', values: '1e+06+3840x10'}
-      - {series: 'etcd_monitor_member_grpc_requests_total{cluster="prod",member="m1",service="etcdserverpb.Cluster",method="Range",code="Unknown",instance="a:8080",job="etcd-monitor"}', values: '1e+06+7680x10'}
-      - {series: 'etcd_monitor_member_grpc_requests_total{cluster="prod",member="m1",service="etcdserverpb.KV",method="Put",code="Unknown",instance="a:8080",job="etcd-monitor"}', values: '1e+06+15360x10'}
+      - {series: 'etcd_monitor_member_requests_total{cluster="prod",member="m1",instance="b:8080",job="etcd-monitor"}', values: '1000000+30x10'}
+      - {series: 'etcd_monitor_member_request_errors_total{cluster="prod",member="m1",instance="b:8080",job="etcd-monitor"}', values: '1000000+30x10'}
+      - {series: 'etcd_monitor_member_requests_total{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor"}', values: '1000000+3840x10'}
+      - {series: 'etcd_monitor_member_request_errors_total{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor"}', values: '1000000+3840x10'}
       # Only in the last two of four minutes, so at half the rate.
-      - {series: 'etcd_monitor_member_grpc_requests_total{cluster="prod",member="m3",service="etcdserverpb.KV",method="Range",code="Internal",instance="a:8080",job="etcd-monitor"}', values: '1e+06x8 1061440+61440x1'}
-      - {series: 'etcd_monitor_member_grpc_requests_total{cluster="prod",member="m1",service="etcdserverpb.KV",method="Range",code="OK",instance="a:8080",job="etcd-monitor"}', values: '1e+06+122880x10'}
-      - {series: 'etcd_monitor_member_grpc_requests_total{cluster="prod",member="m1",service="etcdserverpb.KV",method="Range",code="NotFound",instance="a:8080",job="etcd-monitor"}', values: '1e+06+245760x10'}
-      - {series: 'etcd_monitor_member_grpc_requests_total{cluster="prod",member="m1",service="etcdserverpb.Watch",method="Watch",code="Unavailable",instance="a:8080",job="etcd-monitor"}', values: '1e+06+491520x10'}
-      - {series: 'etcd_monitor_member_grpc_requests_total{cluster="prod",member="m1",service="etcdserverpb.Lease",method="LeaseKeepAlive",code="Unavailable",instance="a:8080",job="etcd-monitor"}', values: '1e+06+983040x10'}
-      - {series: 'etcd_monitor_member_grpc_requests_total{cluster="prod",member="m1",service="etcdserverpb.Maintenance",method="Snapshot",code="Unavailable",instance="a:8080",job="etcd-monitor"}', values: '1e+06+1.96608e+06x10'}
-      - {series: 'etcd_monitor_member_grpc_requests_total{cluster="prod",member="m1",service="grpc.health.v1.Health",method="Check",code="Unavailable",instance="a:8080",job="etcd-monitor"}', values: '1e+06+3.93216e+06x10'}
-      - {series: 'etcd_monitor_member_grpc_requests_total{cluster="dev",member="m1",service="etcdserverpb.KV",method="Range",code="OK",instance="a:8080",job="etcd-monitor"}', values: '1e+06+1920x10'}
+      - {series: 'etcd_monitor_member_requests_total{cluster="prod",member="m3",instance="a:8080",job="etcd-monitor"}', values: '1000000x8 1061440 1122880'}
+      - {series: 'etcd_monitor_member_request_errors_total{cluster="prod",member="m3",instance="a:8080",job="etcd-monitor"}', values: '1000000x8 1061440 1122880'}
+      - {series: 'etcd_monitor_member_requests_total{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '10000000+395460x10'}
+      - {series: 'etcd_monitor_member_request_errors_total{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '8000000+26820x10'}
+      - {series: 'etcd_monitor_member_requests_total{cluster="dev",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1000000+1920x10'}
+      - {series: 'etcd_monitor_member_request_errors_total{cluster="dev",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0x10'}
     promql_expr_test:
       - eval_time: 10m
         expr: round(etcd_monitor:grpc_requests:rate5m, 0.01)
@@ -346,10 +295,10 @@ tests:
       - {series: 'etcd_monitor_cluster_up{cluster="more",instance="a:8080",job="etcd-monitor"}', values: '1x10'}
       - {series: 'etcd_monitor_threshold{cluster="half",name="max_error_ratio",instance="a:8080",job="etcd-monitor"}', values: '0.5x10'}
       - {series: 'etcd_monitor_threshold{cluster="more",name="max_error_ratio",instance="a:8080",job="etcd-monitor"}', values: '0.5x10'}
-      - {series: 'etcd_monitor_member_grpc_requests_total{cluster="half",member="m1",service="etcdserverpb.KV",method="Put",code="Internal",instance="a:8080",job="etcd-monitor"}', values: '1e+06+60x10'}
-      - {series: 'etcd_monitor_member_grpc_requests_total{cluster="half",member="m1",service="etcdserverpb.KV",method="Put",code="OK",instance="a:8080",job="etcd-monitor"}', values: '1e+06+60x10'}
-      - {series: 'etcd_monitor_member_grpc_requests_total{cluster="more",member="m1",service="etcdserverpb.KV",method="Put",code="Internal",instance="a:8080",job="etcd-monitor"}', values: '1e+06+65x10'}
-      - {series: 'etcd_monitor_member_grpc_requests_total{cluster="more",member="m1",service="etcdserverpb.KV",method="Put",code="OK",instance="a:8080",job="etcd-monitor"}', values: '1e+06+60x10'}
+      - {series: 'etcd_monitor_member_requests_total{cluster="half",member="m1",instance="a:8080",job="etcd-monitor"}', values: '2000000+120x10'}
+      - {series: 'etcd_monitor_member_request_errors_total{cluster="half",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1000000+60x10'}
+      - {series: 'etcd_monitor_member_requests_total{cluster="more",member="m1",instance="a:8080",job="etcd-monitor"}', values: '2000000+125x10'}
+      - {series: 'etcd_monitor_member_request_errors_total{cluster="more",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1000000+65x10'}
     promql_expr_test:
       - eval_time: 10m
         expr: count by (cluster, severity) (ALERTS{alertname="EtcdGRPCErrorBudgetBurn"})

@@ -1,6 +1,6 @@
 # A page ends when a running exporter shows that its subject was removed, and not before.
 rule_files: [../etcd-monitor.rules.yml]
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-identity, etcd-monitor-yesterday, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-growth-trends, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-probes, etcd-monitor-probes-trends, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-requests-trends, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-resources-trends, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
 evaluation_interval: 1m
 
 tests:
@@ -8,6 +8,8 @@ tests:
     interval: 1m
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="removed",instance="a:8080",job="etcd-monitor"}', values: '1x30'}
+      - {series: 'etcd_monitor_threshold{cluster="removed",name="certificate_warning_seconds",instance="a:8080",job="etcd-monitor"}', values: '1209600x30'}
+      - {series: 'etcd_monitor_threshold{cluster="removed",name="certificate_critical_seconds",instance="a:8080",job="etcd-monitor"}', values: '172800x30'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="removed",instance="a:8080",job="etcd-monitor"}', values: '1x30'}
       - {series: 'etcd_monitor_cluster_ids{cluster="removed",instance="a:8080",job="etcd-monitor"}', values: '2x12 1x17'}
       - {series: 'etcd_monitor_member_info{cluster="removed",member="m1",member_id="a1",instance="a:8080",job="etcd-monitor"}', values: '1x30'}
@@ -15,6 +17,8 @@ tests:
       - {series: 'etcd_monitor_member_unreachable{cluster="removed",endpoint="https://m3:2379",reason="refused",instance="a:8080",job="etcd-monitor"}', values: '_x13 1x17'}
       - {series: 'etcd_monitor_certificate_not_after_timestamp_seconds{cluster="removed",endpoint="https://m3:2379",subject="CN=m3",instance="a:8080",job="etcd-monitor"}', values: '9000x12 stale'}
       - {series: 'etcd_monitor_cluster_up{cluster="listed",instance="a:8080",job="etcd-monitor"}', values: '1x30'}
+      - {series: 'etcd_monitor_threshold{cluster="listed",name="certificate_warning_seconds",instance="a:8080",job="etcd-monitor"}', values: '1209600x30'}
+      - {series: 'etcd_monitor_threshold{cluster="listed",name="certificate_critical_seconds",instance="a:8080",job="etcd-monitor"}', values: '172800x30'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="listed",instance="a:8080",job="etcd-monitor"}', values: '1x30'}
       - {series: 'etcd_monitor_cluster_ids{cluster="listed",instance="a:8080",job="etcd-monitor"}', values: '2x12 1x17'}
       - {series: 'etcd_monitor_member_info{cluster="listed",member="m1",member_id="a1",instance="a:8080",job="etcd-monitor"}', values: '1x30'}
@@ -41,12 +45,14 @@ tests:
       - {series: 'up{instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
       - {series: 'etcd_monitor_build_info{instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="prod",subject="name",instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
       - {series: 'etcd_monitor_cluster_up{cluster="old",instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="old",instance="a:8080",job="etcd-monitor"}', values: '0x12 stale'}
       - {series: 'up{instance="b:8080",job="etcd-monitor"}', values: '_x14 1x20'}
       - {series: 'etcd_monitor_build_info{instance="b:8080",job="etcd-monitor"}', values: '_x14 1x20'}
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="b:8080",job="etcd-monitor"}', values: '_x14 1x20'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="prod",subject="name",instance="b:8080",job="etcd-monitor"}', values: '_x14 1x20'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="b:8080",job="etcd-monitor"}', values: '_x14 1x20'}
     promql_expr_test:
       - eval_time: 12m
@@ -65,12 +71,14 @@ tests:
       - {series: 'up{instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
       - {series: 'etcd_monitor_build_info{instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="prod",subject="name",instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
       - {series: 'etcd_monitor_cluster_up{cluster="old",instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="old",instance="a:8080",job="etcd-monitor"}', values: '0x12 stale'}
       - {series: 'up{instance="b:8080",job="etcd-monitor"}', values: '_x33 1x20'}
       - {series: 'etcd_monitor_build_info{instance="b:8080",job="etcd-monitor"}', values: '_x33 1x20'}
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="b:8080",job="etcd-monitor"}', values: '_x33 1x20'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="prod",subject="name",instance="b:8080",job="etcd-monitor"}', values: '_x33 1x20'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="b:8080",job="etcd-monitor"}', values: '_x33 1x20'}
     promql_expr_test:
       - eval_time: 32m
@@ -89,12 +97,14 @@ tests:
       - {series: 'up{instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
       - {series: 'etcd_monitor_build_info{instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="prod",subject="name",instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
       - {series: 'etcd_monitor_cluster_up{cluster="old",instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="old",instance="a:8080",job="etcd-monitor"}', values: '0x12 stale'}
       - {series: 'up{instance="b:8080",job="etcd-monitor"}', values: '1x30'}
       - {series: 'etcd_monitor_build_info{instance="b:8080",job="etcd-monitor"}', values: '1x30'}
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="b:8080",job="etcd-monitor"}', values: '1x30'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="prod",subject="name",instance="b:8080",job="etcd-monitor"}', values: '1x30'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="b:8080",job="etcd-monitor"}', values: '1x30'}
       - {series: 'up{instance="c:8080",job="etcd-monitor"}', values: '_x14 1x20'}
       - {series: 'etcd_monitor_build_info{instance="c:8080",job="etcd-monitor"}', values: '_x14 1x20'}
@@ -111,6 +121,7 @@ tests:
       - {series: 'up{instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
       - {series: 'etcd_monitor_build_info{instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="prod",subject="name",instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
       - {series: 'etcd_monitor_member_info{cluster="prod",member="m1",member_id="1",cluster_id="prod",instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
       - {series: 'etcd_monitor_cluster_up{cluster="old",instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
@@ -119,11 +130,13 @@ tests:
       - {series: 'up{instance="b:8080",job="etcd-monitor"}', values: '1x18 stale'}
       - {series: 'etcd_monitor_build_info{instance="b:8080",job="etcd-monitor"}', values: '1x18 stale'}
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="b:8080",job="etcd-monitor"}', values: '1x18 stale'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="prod",subject="name",instance="b:8080",job="etcd-monitor"}', values: '1x18 stale'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="b:8080",job="etcd-monitor"}', values: '1x18 stale'}
       - {series: 'etcd_monitor_member_info{cluster="prod",member="m1",member_id="1",cluster_id="prod",instance="b:8080",job="etcd-monitor"}', values: '1x18 stale'}
       - {series: 'up{instance="c:8080",job="etcd-monitor"}', values: '_x19 1x20'}
       - {series: 'etcd_monitor_build_info{instance="c:8080",job="etcd-monitor"}', values: '_x19 1x20'}
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="c:8080",job="etcd-monitor"}', values: '_x19 1x20'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="prod",subject="name",instance="c:8080",job="etcd-monitor"}', values: '_x19 1x20'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="c:8080",job="etcd-monitor"}', values: '_x19 1x20'}
       - {series: 'etcd_monitor_member_info{cluster="prod",member="m1",member_id="1",cluster_id="prod",instance="c:8080",job="etcd-monitor"}', values: '_x19 1x20'}
     promql_expr_test:
@@ -140,6 +153,7 @@ tests:
       - {series: 'up{instance="a:8080",job="etcd-monitor"}', values: '1x12 0x16 stale'}
       - {series: 'etcd_monitor_build_info{instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="prod",subject="name",instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
       - {series: 'etcd_monitor_member_info{cluster="prod",member="m1",member_id="1",cluster_id="prod",instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
       - {series: 'etcd_monitor_cluster_up{cluster="old",instance="a:8080",job="etcd-monitor"}', values: '1x12 stale'}
@@ -148,6 +162,7 @@ tests:
       - {series: 'up{instance="b:8080",job="etcd-monitor"}', values: '_x15 1x30'}
       - {series: 'etcd_monitor_build_info{instance="b:8080",job="etcd-monitor"}', values: '_x15 1x30'}
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="b:8080",job="etcd-monitor"}', values: '_x15 1x30'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="prod",subject="name",instance="b:8080",job="etcd-monitor"}', values: '_x15 1x30'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="b:8080",job="etcd-monitor"}', values: '_x15 1x30'}
       - {series: 'etcd_monitor_member_info{cluster="prod",member="m1",member_id="1",cluster_id="prod",instance="b:8080",job="etcd-monitor"}', values: '_x15 1x30'}
     promql_expr_test:

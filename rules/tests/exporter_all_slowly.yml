@@ -1,6 +1,6 @@
 # Alerts that take hours or days to fire.
 rule_files: [../etcd-monitor.rules.yml]
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-identity, etcd-monitor-yesterday, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-growth-trends, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-probes, etcd-monitor-probes-trends, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-requests-trends, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-resources-trends, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
 evaluation_interval: 5m
 
 tests:
@@ -91,6 +91,7 @@ tests:
     interval: 5m
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x400'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="watchers",instance="a:8080",job="etcd-monitor"}', values: '10000x400'}
       - {series: 'etcd_monitor_member_watchers{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '6000x300 12001x100'}
       - {series: 'etcd_monitor_member_watchers{cluster="prod",member="many as ever",instance="a:8080",job="etcd-monitor"}', values: '12000x300 24000x100'}
       - {series: 'etcd_monitor_member_watchers{cluster="prod",member="few",instance="a:8080",job="etcd-monitor"}', values: '1000x300 10000x100'}
@@ -107,7 +108,9 @@ tests:
     interval: 2m
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="moved",instance="a:8080",job="etcd-monitor"}', values: '_x720 1x15'}
+      - {series: 'etcd_monitor_threshold{cluster="moved",name="watchers",instance="a:8080",job="etcd-monitor"}', values: '_x720 10000x15'}
       - {series: 'etcd_monitor_cluster_up{cluster="leak",instance="a:8080",job="etcd-monitor"}', values: '_x720 1x15'}
+      - {series: 'etcd_monitor_threshold{cluster="leak",name="watchers",instance="a:8080",job="etcd-monitor"}', values: '_x720 10000x15'}
       - {series: 'etcd_monitor_member_watchers{cluster="moved",member="m1",instance="a:8080",job="etcd-monitor"}', values: '6000x15 _x704 18000x15'}
       - {series: 'etcd_monitor_member_watchers{cluster="moved",member="m2",instance="a:8080",job="etcd-monitor"}', values: '12000x15 _x704 0x15'}
       - {series: 'etcd_monitor_member_watchers{cluster="leak",member="m1",instance="a:8080",job="etcd-monitor"}', values: '6000x15 _x704 18000x15'}

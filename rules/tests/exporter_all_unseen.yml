@@ -1,7 +1,7 @@
 # Pages stay while their subject cannot be measured, and end when the repair is seen.
 # count_over_time shows that a page fired in every evaluation.
 rule_files: [../etcd-monitor.rules.yml]
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-identity, etcd-monitor-yesterday, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-growth-trends, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-probes, etcd-monitor-probes-trends, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-requests-trends, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-resources-trends, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
 evaluation_interval: 1m
 
 tests:
@@ -56,11 +56,13 @@ tests:
       - {series: 'up{instance="a:8080",job="etcd-monitor"}', values: '1x35 0x9 1x5'}
       - {series: 'etcd_monitor_build_info{instance="a:8080",job="etcd-monitor"}', values: '1x35 stale _x9 1x5'}
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x35 stale _x9 1x5'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="max_error_ratio",instance="a:8080",job="etcd-monitor"}', values: '0.05x35 stale _x9 0.05x5'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x35 stale _x9 1x5'}
-      - {series: 'etcd_monitor_member_grpc_requests_total{cluster="prod",member="m0",method="Put",service="etcdserverpb.KV",code="OK",instance="a:8080",job="etcd-monitor"}', values: '0+600x35 stale _x9 0+600x5'}
-      - {series: 'etcd_monitor_member_grpc_requests_total{cluster="prod",member="m0",method="Put",service="etcdserverpb.KV",code="Unavailable",instance="a:8080",job="etcd-monitor"}', values: '0+600x35 stale _x9 0x5'}
+      - {series: 'etcd_monitor_member_requests_total{cluster="prod",member="m0",instance="a:8080",job="etcd-monitor"}', values: '0+1200x35 stale _x9 0+600x5'}
+      - {series: 'etcd_monitor_member_request_errors_total{cluster="prod",member="m0",instance="a:8080",job="etcd-monitor"}', values: '0+600x35 stale _x9 0x5'}
       - {series: 'etcd_monitor_probe_errors_total{cluster="prod",member="m0",op="write",reason="timeout",instance="a:8080",job="etcd-monitor"}', values: '0+60x35 stale _x9 0x5'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m0",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+60x35 stale _x9 0+60x5'}
+      - {series: 'etcd_monitor_probes_slow_total{cluster="prod",member="m0",op="write",instance="a:8080",job="etcd-monitor"}', values: '0x35 stale _x9 0x5'}
     promql_expr_test:
       - eval_time: 46m
         expr: count(count_over_time(ALERTS{alertname=~"EtcdLatencySLOBurn|EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"}[12m30s]) == 13)
@@ -71,6 +73,8 @@ tests:
     interval: 1m
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x23'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="wal_fsync_p99_seconds_warning",instance="a:8080",job="etcd-monitor"}', values: '0.1x23'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="wal_fsync_p99_seconds_critical",instance="a:8080",job="etcd-monitor"}', values: '0.5x23'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x23'}
       - {series: 'etcd_monitor_member_up{cluster="prod",member="m0",instance="a:8080",job="etcd-monitor"}', values: '1x7 0x8 stale'}
       - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m0",le="0.512",instance="a:8080",job="etcd-monitor"}', values: '0x7 stale'}
@@ -87,6 +91,8 @@ tests:
     interval: 1m
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x12'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="wal_fsync_p99_seconds_warning",instance="a:8080",job="etcd-monitor"}', values: '0.1x12'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="wal_fsync_p99_seconds_critical",instance="a:8080",job="etcd-monitor"}', values: '0.5x12'}
       - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m0",le="0.512",instance="a:8080",job="etcd-monitor"}', values: '0x12'}
       - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m0",le="2.048",instance="a:8080",job="etcd-monitor"}', values: '0+600x12'}
       - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m0",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+600x12'}
@@ -132,10 +138,12 @@ tests:
       - {series: 'up{instance="a:8080",job="etcd-monitor"}', values: '1x2 0 stale'}
       - {series: 'etcd_monitor_build_info{instance="a:8080",job="etcd-monitor"}', values: '1x2 stale'}
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x2 stale'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="prod",subject="name",instance="a:8080",job="etcd-monitor"}', values: '1x2 stale'}
       - {series: 'etcd_monitor_cluster_up{cluster="removed",instance="a:8080",job="etcd-monitor"}', values: '1x2 stale'}
       - {series: 'up{instance="b:8080",job="etcd-monitor"}', values: '_x5 1x17'}
       - {series: 'etcd_monitor_build_info{instance="b:8080",job="etcd-monitor"}', values: '_x5 1x17'}
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="b:8080",job="etcd-monitor"}', values: '_x5 1x17'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="prod",subject="name",instance="b:8080",job="etcd-monitor"}', values: '_x5 1x17'}
     promql_expr_test:
       - {eval_time: 22m, expr: 'count_over_time(ALERTS{alertname="EtcdMonitorDown",alertstate="firing",severity="critical"}[1h])', exp_samples: []}
 
@@ -143,6 +151,9 @@ tests:
     interval: 1m
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x30'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="max_pending_proposals",instance="a:8080",job="etcd-monitor"}', values: '100x30'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="wal_fsync_p99_seconds_warning",instance="a:8080",job="etcd-monitor"}', values: '0.1x30'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="wal_fsync_p99_seconds_critical",instance="a:8080",job="etcd-monitor"}', values: '0.5x30'}
       - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m0",le="0.256",instance="a:8080",job="etcd-monitor"}', values: '10000x22 10600+600x3'}
       - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m0",le="2.048",instance="a:8080",job="etcd-monitor"}', values: '10000+600x8 14801+1x6 14807x6 15407+600x3'}
       - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m0",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '10000+600x8 14801+1x6 14807x6 15407+600x3'}
@@ -160,6 +171,8 @@ tests:
     interval: 1m
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x30'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="wal_fsync_p99_seconds_warning",instance="a:8080",job="etcd-monitor"}', values: '0.1x30'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="wal_fsync_p99_seconds_critical",instance="a:8080",job="etcd-monitor"}', values: '0.5x30'}
       - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m0",le="0.256",instance="a:8080",job="etcd-monitor"}', values: '0+600x2 1200x2 1800+600x8'}
       - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m0",le="2.048",instance="a:8080",job="etcd-monitor"}', values: '0+600x14'}
       - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m0",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+600x14'}

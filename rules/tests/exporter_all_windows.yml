@@ -1,7 +1,7 @@
 # How long the rules use the last value of a series. '1x3' is 1 1 1 1, and _
 # for a missing sample.
 rule_files: [../etcd-monitor.rules.yml]
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-identity, etcd-monitor-yesterday, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-growth-trends, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-probes, etcd-monitor-probes-trends, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-requests-trends, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-resources-trends, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
 evaluation_interval: 1m
 
 tests:
@@ -10,9 +10,13 @@ tests:
     interval: 15m
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="remembered",instance="a:8080",job="etcd-monitor"}', values: '1x7'}
+      - {series: 'etcd_monitor_threshold{cluster="remembered",name="max_leader_changes_per_hour",instance="a:8080",job="etcd-monitor"}', values: '3x7'}
       - {series: 'etcd_monitor_cluster_up{cluster="forgotten",instance="a:8080",job="etcd-monitor"}', values: '1x7'}
+      - {series: 'etcd_monitor_threshold{cluster="forgotten",name="max_leader_changes_per_hour",instance="a:8080",job="etcd-monitor"}', values: '3x7'}
       - {series: 'etcd_monitor_cluster_up{cluster="disputed",instance="a:8080",job="etcd-monitor"}', values: '1x7'}
+      - {series: 'etcd_monitor_threshold{cluster="disputed",name="max_leader_changes_per_hour",instance="a:8080",job="etcd-monitor"}', values: '3x7'}
       - {series: 'etcd_monitor_cluster_up{cluster="one sees more",instance="a:8080",job="etcd-monitor"}', values: '1x7'}
+      - {series: 'etcd_monitor_threshold{cluster="one sees more",name="max_leader_changes_per_hour",instance="a:8080",job="etcd-monitor"}', values: '3x7'}
       - {series: 'etcd_monitor_cluster_leader_changes_total{cluster="remembered",instance="a:8080",job="etcd-monitor"}', values: '10x4 14x1'}
       - {series: 'etcd_monitor_cluster_voters{cluster="remembered",instance="a:8080",job="etcd-monitor"}', values: '_ _ _ 3 _x3'}
       - {series: 'etcd_monitor_cluster_leader_changes_total{cluster="forgotten",instance="a:8080",job="etcd-monitor"}', values: '10x4 14x1'}
@@ -37,6 +41,11 @@ tests:
     interval: 1m
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x10'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="max_db_size_bytes",instance="a:8080",job="etcd-monitor"}', values: '8589934592x10'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="min_free_quota_ratio",instance="a:8080",job="etcd-monitor"}', values: '0.1x10'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="db_quota_ratio_warning",instance="a:8080",job="etcd-monitor"}', values: '0.8x10'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="db_quota_ratio_critical",instance="a:8080",job="etcd-monitor"}', values: '0.95x10'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="watchers",instance="a:8080",job="etcd-monitor"}', values: '10000x10'}
       - {series: 'etcd_monitor_member_db_size_bytes{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '100x5'}
       - {series: 'etcd_monitor_member_db_size_bytes{cluster="prod",member="m1",instance="b:8080",job="etcd-monitor"}', values: '200x5'}
       - {series: 'etcd_monitor_member_db_in_use_bytes{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '101x5'}
@@ -72,7 +81,9 @@ tests:
       - {series: 'etcd_monitor_member_leases_revoked_total{cluster="m2",member="m1",instance="a:8080",job="etcd-monitor"}', values: '250000x5'}
       - {series: 'etcd_monitor_member_leases_revoked_total{cluster="m2",member="m1",instance="b:8080",job="etcd-monitor"}', values: '150000x5'}
       - {series: 'etcd_monitor_cluster_up{cluster="m1",instance="a:8080",job="etcd-monitor"}', values: '1x10'}
+      - {series: 'etcd_monitor_threshold{cluster="m1",name="leases",instance="a:8080",job="etcd-monitor"}', values: '100000x10'}
       - {series: 'etcd_monitor_cluster_up{cluster="m2",instance="a:8080",job="etcd-monitor"}', values: '1x10'}
+      - {series: 'etcd_monitor_threshold{cluster="m2",name="leases",instance="a:8080",job="etcd-monitor"}', values: '100000x10'}
     promql_expr_test:
       - eval_time: 7m
         expr: '{__name__=~"etcd_monitor:(db_.*_bytes|db_quota_ratio|watchers)"}'
@@ -114,6 +125,8 @@ tests:
     interval: 1m
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x25'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="certificate_warning_seconds",instance="a:8080",job="etcd-monitor"}', values: '1209600x25'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="certificate_critical_seconds",instance="a:8080",job="etcd-monitor"}', values: '172800x25'}
       - {series: 'etcd_monitor_cluster_up{cluster="dev",instance="a:8080",job="etcd-monitor"}', values: '1x25'}
       - {series: 'etcd_monitor_member_is_learner{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0x25'}
       - {series: 'etcd_monitor_member_is_learner{cluster="prod",member="m1",instance="b:8080",job="etcd-monitor"}', values: '1x2'}

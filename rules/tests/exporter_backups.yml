@@ -1,7 +1,7 @@
 # Backups: their age, whether there are any, and whether they were tested. Time
 # starts at 0, so a backup with the timestamp 0 is as old as the test.
 rule_files: [../etcd-monitor.rules.yml]
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-identity, etcd-monitor-yesterday, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-growth-trends, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-probes, etcd-monitor-probes-trends, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-requests-trends, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-resources-trends, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
 evaluation_interval: 5m
 
 tests:
@@ -9,10 +9,12 @@ tests:
     interval: 5m
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x400'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="snapshot_max_age_seconds",instance="a:8080",job="etcd-monitor"}', values: '93600x400'}
       - {series: 'etcd_monitor_snapshots{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x400'}
       - {series: 'etcd_monitor_snapshots_readable{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x400'}
       - {series: 'etcd_monitor_snapshot_last_success_timestamp_seconds{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '0x400'}
       - {series: 'etcd_monitor_cluster_up{cluster="two",instance="a:8080",job="etcd-monitor"}', values: '1x400'}
+      - {series: 'etcd_monitor_threshold{cluster="two",name="snapshot_max_age_seconds",instance="a:8080",job="etcd-monitor"}', values: '93600x400'}
       - {series: 'etcd_monitor_snapshot_last_success_timestamp_seconds{cluster="two",instance="a:8080",job="etcd-monitor"}', values: '0x400'}
       - {series: 'etcd_monitor_snapshot_last_success_timestamp_seconds{cluster="two",instance="b:8080",job="etcd-monitor"}', values: '0x200 50000x200'}
       - {series: 'etcd_monitor_cluster_up{cluster="patient",instance="a:8080",job="etcd-monitor"}', values: '1x400'}
@@ -62,12 +64,16 @@ tests:
     interval: 5m
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="daily",instance="a:8080",job="etcd-monitor"}', values: '1x320'}
+      - {series: 'etcd_monitor_threshold{cluster="daily",name="snapshot_max_age_seconds",instance="a:8080",job="etcd-monitor"}', values: '93600x320'}
       - {series: 'etcd_monitor_snapshots{cluster="daily",instance="a:8080",job="etcd-monitor"}', values: '0x300 1x20'}
       - {series: 'etcd_monitor_cluster_up{cluster="never",instance="a:8080",job="etcd-monitor"}', values: '1x320'}
+      - {series: 'etcd_monitor_threshold{cluster="never",name="snapshot_max_age_seconds",instance="a:8080",job="etcd-monitor"}', values: '93600x320'}
       - {series: 'etcd_monitor_snapshots{cluster="never",instance="a:8080",job="etcd-monitor"}', values: '0x320'}
       - {series: 'etcd_monitor_cluster_up{cluster="deleted",instance="a:8080",job="etcd-monitor"}', values: '1x320'}
+      - {series: 'etcd_monitor_threshold{cluster="deleted",name="snapshot_max_age_seconds",instance="a:8080",job="etcd-monitor"}', values: '93600x320'}
       - {series: 'etcd_monitor_snapshots{cluster="deleted",instance="a:8080",job="etcd-monitor"}', values: '2 0x320'}
       - {series: 'etcd_monitor_cluster_up{cluster="locked",instance="a:8080",job="etcd-monitor"}', values: '1x320'}
+      - {series: 'etcd_monitor_threshold{cluster="locked",name="snapshot_max_age_seconds",instance="a:8080",job="etcd-monitor"}', values: '93600x320'}
       - {series: 'etcd_monitor_snapshots_readable{cluster="locked",instance="a:8080",job="etcd-monitor"}', values: '0x320'}
       - {series: 'etcd_monitor_threshold{cluster="hourly",name="snapshot_max_age_seconds",instance="a:8080",job="etcd-monitor"}', values: '7200x320'}
       - {series: 'etcd_monitor_snapshots{cluster="hourly",instance="a:8080",job="etcd-monitor"}', values: '0x320'}

@@ -1,6 +1,6 @@
 # For how long a fault mutes its consequences.
 rule_files: [../etcd-monitor.rules.yml]
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-identity, etcd-monitor-yesterday, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-growth-trends, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-probes, etcd-monitor-probes-trends, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-requests-trends, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-resources-trends, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
 evaluation_interval: 1m
 
 tests:
@@ -32,10 +32,18 @@ tests:
     interval: 1m
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="slowly"}', values: '1x40'}
+      - {series: 'etcd_monitor_threshold{cluster="slowly",name="max_db_size_bytes"}', values: '8589934592x40'}
+      - {series: 'etcd_monitor_threshold{cluster="slowly",name="min_free_quota_ratio"}', values: '0.1x40'}
+      - {series: 'etcd_monitor_threshold{cluster="slowly",name="db_quota_ratio_warning"}', values: '0.8x40'}
+      - {series: 'etcd_monitor_threshold{cluster="slowly",name="db_quota_ratio_critical"}', values: '0.95x40'}
       - {series: 'etcd_monitor_member_db_size_bytes{cluster="slowly",member="m1"}', values: '99x29 10x10'}
       - {series: 'etcd_monitor_member_db_quota_bytes{cluster="slowly",member="m1"}', values: '100x40'}
       - {series: 'etcd_monitor_member_alarm_active{cluster="slowly",member="m1",alarm="NOSPACE"}', values: '0x14 1x14 0x10'}
       - {series: 'etcd_monitor_cluster_up{cluster="suddenly"}', values: '1x40'}
+      - {series: 'etcd_monitor_threshold{cluster="suddenly",name="max_db_size_bytes"}', values: '8589934592x40'}
+      - {series: 'etcd_monitor_threshold{cluster="suddenly",name="min_free_quota_ratio"}', values: '0.1x40'}
+      - {series: 'etcd_monitor_threshold{cluster="suddenly",name="db_quota_ratio_warning"}', values: '0.8x40'}
+      - {series: 'etcd_monitor_threshold{cluster="suddenly",name="db_quota_ratio_critical"}', values: '0.95x40'}
       - {series: 'etcd_monitor_member_db_size_bytes{cluster="suddenly",member="m1"}', values: '10x14 99x14 10x10'}
       - {series: 'etcd_monitor_member_db_quota_bytes{cluster="suddenly",member="m1"}', values: '100x40'}
       - {series: 'etcd_monitor_member_alarm_active{cluster="suddenly",member="m1",alarm="NOSPACE"}', values: '0x14 1x14 0x10'}
@@ -52,6 +60,8 @@ tests:
     interval: 1m
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="slow"}', values: '1x20'}
+      - {series: 'etcd_monitor_threshold{cluster="slow",name="wal_fsync_p99_seconds_warning"}', values: '0.1x20'}
+      - {series: 'etcd_monitor_threshold{cluster="slow",name="wal_fsync_p99_seconds_critical"}', values: '0.5x20'}
       - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="slow",member="m1",le="0.008"}', values: '0+60x10 600x9'}
       - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="slow",member="m1",le="0.512"}', values: '0+60x10 600x9'}
       - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="slow",member="m1",le="1.024"}', values: '0+60x20'}
@@ -62,6 +72,8 @@ tests:
       - {series: 'etcd_monitor:probes_bad:fast_burn{cluster="slow",op="write"}', values: '_x11 1x9'}
       - {series: 'etcd_monitor:probes_conclusive{cluster="slow",op="write"}', values: '1x20'}
       - {series: 'etcd_monitor_cluster_up{cluster="unaffected"}', values: '1x20'}
+      - {series: 'etcd_monitor_threshold{cluster="unaffected",name="wal_fsync_p99_seconds_warning"}', values: '0.1x20'}
+      - {series: 'etcd_monitor_threshold{cluster="unaffected",name="wal_fsync_p99_seconds_critical"}', values: '0.5x20'}
       - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="unaffected",member="m1",le="0.008"}', values: '0+60x10 600x9'}
       - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="unaffected",member="m1",le="0.512"}', values: '0+60x10 600x9'}
       - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="unaffected",member="m1",le="1.024"}', values: '0+60x20'}

@@ -1,6 +1,6 @@
 # Findings that have no alert of their own.
 rule_files: [../etcd-monitor.rules.yml]
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-identity, etcd-monitor-yesterday, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-growth-trends, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-probes, etcd-monitor-probes-trends, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-requests-trends, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-resources-trends, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
 evaluation_interval: 1m
 
 tests:
@@ -37,9 +37,11 @@ tests:
       - {series: 'etcd_monitor_cluster_up{cluster="earlier",instance="a:8080",job="etcd-monitor"}', values: '1x12 0x7'}
       - {series: 'etcd_monitor_cluster_finding{cluster="killed",code="certificate_wrong_name",severity="warning",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
       - {series: 'etcd_monitor_member_up{cluster="killed",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0x20'}
+      - {series: 'etcd_monitor_member_down{cluster="killed",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
       - {series: 'etcd_monitor_member_unreachable{cluster="killed",member="m1",reason="refused",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
       - {series: 'etcd_monitor_cluster_finding{cluster="rejected",code="certificate_wrong_name",severity="warning",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
       - {series: 'etcd_monitor_member_up{cluster="rejected",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0x20'}
+      - {series: 'etcd_monitor_member_down{cluster="rejected",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
       - {series: 'etcd_monitor_member_unreachable{cluster="rejected",member="m1",reason="tls_name_mismatch",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
     promql_expr_test:
       - eval_time: 18m

@@ -1,6 +1,6 @@
 # Certificates.
 rule_files: [../etcd-monitor.rules.yml]
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-identity, etcd-monitor-yesterday, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-growth-trends, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-probes, etcd-monitor-probes-trends, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-requests-trends, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-resources-trends, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
 evaluation_interval: 1m
 
 tests:
@@ -10,6 +10,8 @@ tests:
     interval: 1m
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x100'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="certificate_warning_seconds",instance="a:8080",job="etcd-monitor"}', values: '1209600x100'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="certificate_critical_seconds",instance="a:8080",job="etcd-monitor"}', values: '172800x100'}
       - {series: 'etcd_monitor_certificate_not_after_timestamp_seconds{cluster="prod",endpoint="https://m1:2379",file="",kind="server",subject="CN=m1",instance="a:8080",job="etcd-monitor"}', values: '1210200x20 stale _x8 1210200x80'}
       - {series: 'etcd_monitor_certificate_not_after_timestamp_seconds{cluster="prod",endpoint="https://m1:2379",file="",kind="server",subject="CN=m1",instance="b:8080",job="etcd-monitor"}', values: '1210200x20 stale _x8 1210200x80'}
       - {series: 'etcd_monitor_certificate_not_after_timestamp_seconds{cluster="prod",endpoint="",file="/etc/etcd/client.pem",kind="client",subject="CN=monitor",instance="a:8080",job="etcd-monitor"}', values: '173400x100'}
@@ -46,6 +48,8 @@ tests:
     interval: 1m
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x20'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="certificate_warning_seconds",instance="a:8080",job="etcd-monitor"}', values: '1209600x20'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="certificate_critical_seconds",instance="a:8080",job="etcd-monitor"}', values: '172800x20'}
       - {series: 'etcd_monitor_certificate_not_after_timestamp_seconds{cluster="prod",endpoint="https://m1:2379",file="",kind="server",subject="CN=m1",instance="a:8080",job="etcd-monitor"}', values: '60x20'}
     alert_rule_test:
       - alertname: EtcdCertificateExpiring

@@ -1,7 +1,7 @@
 # Latency of disks and network, from the members' own metrics. There are 100
 # observations per minute, with 2 % in the bucket that ends above the limit.
 rule_files: [../etcd-monitor.rules.yml]
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-identity, etcd-monitor-yesterday, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-growth-trends, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-probes, etcd-monitor-probes-trends, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-requests-trends, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-resources-trends, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
 evaluation_interval: 1m
 
 tests:
@@ -9,6 +9,8 @@ tests:
     interval: 1m
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x60'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="wal_fsync_p99_seconds_warning",instance="a:8080",job="etcd-monitor"}', values: '0.1x60'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="wal_fsync_p99_seconds_critical",instance="a:8080",job="etcd-monitor"}', values: '0.5x60'}
       # 1000 per minute, 1.5 % of them between 0.128 and 0.256 s, and from 20m on
       # between 0.512 and 1.024 s.
       - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",member="m1",le="0.064",instance="a:8080",job="etcd-monitor"}', values: '0+985x60'}
@@ -46,22 +48,11 @@ tests:
     interval: 1m
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x60'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m1",le="0.256",instance="a:8080",job="etcd-monitor"}', values: '0+98x60'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m1",le="0.512",instance="a:8080",job="etcd-monitor"}', values: '0+100x60'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m1",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+100x60'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_count{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0+100x60'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m2",le="0.128",instance="a:8080",job="etcd-monitor"}', values: '0x60'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m2",le="0.256",instance="a:8080",job="etcd-monitor"}', values: '0+100x60'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m2",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+100x60'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_count{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor"}', values: '0+100x60'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m3",le="0.256",instance="a:8080",job="etcd-monitor"}', values: '0x60'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m3",le="0.512",instance="a:8080",job="etcd-monitor"}', values: '0+5x60'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m3",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+5x60'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_count{cluster="prod",member="m3",instance="a:8080",job="etcd-monitor"}', values: '0+5x60'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m4",le="0.128",instance="a:8080",job="etcd-monitor"}', values: '0x20 0+100x40'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m4",le="0.512",instance="a:8080",job="etcd-monitor"}', values: '0+100x60'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",member="m4",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+100x60'}
-      - {series: 'etcd_monitor_member_backend_commit_duration_seconds_count{cluster="prod",member="m4",instance="a:8080",job="etcd-monitor"}', values: '0+100x60'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="backend_commit_p99_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.25x60'}
+      - {series: 'etcd_monitor_member_backend_commit_p99_floor_seconds{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '_ 0.256x59'}
+      - {series: 'etcd_monitor_member_backend_commit_p99_floor_seconds{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor"}', values: '_ 0.128x59'}
+      - {series: 'etcd_monitor_member_backend_commit_p99_floor_seconds{cluster="prod",member="m3",instance="a:8080",job="etcd-monitor"}', values: ''}
+      - {series: 'etcd_monitor_member_backend_commit_p99_floor_seconds{cluster="prod",member="m4",instance="a:8080",job="etcd-monitor"}', values: '_ 0.256x23 0.064x35'}
       - {series: 'etcd_monitor_member_defrag_inflight{cluster="prod",member="m4",instance="a:8080",job="etcd-monitor"}', values: '1x20 0x40'}
     promql_expr_test:
       - {eval_time: 10m, expr: 'ALERTS{alertname="EtcdBackendCommitSlow",alertstate="firing"}', exp_samples: []}
@@ -79,21 +70,12 @@ tests:
   - name: slow round trips to one peer
     interval: 1m
     input_series:
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="m2",le="0.2048",instance="a:8080",job="etcd-monitor"}', values: '0+3x40'}
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="m2",le="0.4096",instance="a:8080",job="etcd-monitor"}', values: '0+15x40'}
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="m2",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+15x40'}
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="m3",le="0.1024",instance="a:8080",job="etcd-monitor"}', values: '0x40'}
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="m3",le="0.2048",instance="a:8080",job="etcd-monitor"}', values: '0+15x40'}
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="m3",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+15x40'}
+      - {series: 'etcd_monitor_member_peer_round_trip_p25_floor_seconds{cluster="prod",member="m1",peer="m2",instance="a:8080",job="etcd-monitor"}', values: '_ 0.2048x39'}
+      - {series: 'etcd_monitor_member_peer_round_trip_p25_floor_seconds{cluster="prod",member="m1",peer="m3",instance="a:8080",job="etcd-monitor"}', values: '_ 0.1024x39'}
       # A fast network, on which a new connection takes half a second.
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="m5",le="0.0008",instance="a:8080",job="etcd-monitor"}', values: '0+2x40'}
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="m5",le="0.4096",instance="a:8080",job="etcd-monitor"}', values: '0+2x40'}
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="m5",le="0.8192",instance="a:8080",job="etcd-monitor"}', values: '0+4x40'}
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="m5",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+4x40'}
+      - {series: 'etcd_monitor_member_peer_round_trip_p25_floor_seconds{cluster="prod",member="m1",peer="m5",instance="a:8080",job="etcd-monitor"}', values: '_ 0.0002x39'}
       # A peer that was removed.
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="m4",le="0.1024",instance="a:8080",job="etcd-monitor"}', values: '13x40'}
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="m4",le="0.2048",instance="a:8080",job="etcd-monitor"}', values: '15x40'}
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="m4",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '15x40'}
+      - {series: 'etcd_monitor_member_peer_round_trip_p25_floor_seconds{cluster="prod",member="m1",peer="m4",instance="a:8080",job="etcd-monitor"}', values: ''}
     promql_expr_test:
       - {eval_time: 6m, expr: 'ALERTS{alertname="EtcdPeerRoundTripSlow",alertstate="firing"}', exp_samples: []}
       - eval_time: 7m
@@ -108,9 +90,7 @@ tests:
   - name: a single probe that was delayed for an hour
     interval: 30s
     input_series:
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="m2",le="0.0016",instance="a:8080",job="etcd-monitor"}', values: '0+2x10 20x8 22+2x60'}
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="m2",le="3.2768",instance="a:8080",job="etcd-monitor"}', values: '0+2x10 20x3 22+2x65'}
-      - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",member="m1",peer="m2",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+2x80'}
+      - {series: 'etcd_monitor_member_peer_round_trip_p25_floor_seconds{cluster="prod",member="m1",peer="m2",instance="a:8080",job="etcd-monitor"}', values: '_ 0.0002x9 0.0004x3 0.0008x1 0.2048 0.8192x2 0.1024 0.0008x1 0.0004x3 0.0002x52'}
     promql_expr_test:
       - {eval_time: 9m, expr: 'count(ALERTS{alertname="EtcdPeerRoundTripSlow",alertstate="pending"})', exp_samples: [{value: 1}]}
       - {eval_time: 10m, expr: 'count(ALERTS{alertname="EtcdPeerRoundTripSlow",alertstate="pending"})', exp_samples: [{value: 1}]}

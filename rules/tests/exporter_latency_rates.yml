@@ -1,7 +1,7 @@
 # Rates and percentiles of probes. There is a sample every minute, so a rate over
 # five minutes sees four steps. '0+60x3' is one per second.
 rule_files: [../etcd-monitor.rules.yml]
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-identity, etcd-monitor-yesterday, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-growth-trends, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-probes, etcd-monitor-probes-trends, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-requests-trends, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-resources-trends, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
 evaluation_interval: 1m
 
 tests:
@@ -11,6 +11,7 @@ tests:
     interval: 1m
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x10'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.1x10'}
       - {series: 'etcd_monitor_cluster_up{cluster="dev",instance="a:8080",job="etcd-monitor"}', values: '1x10'}
       - {series: 'etcd_monitor_threshold{cluster="dev",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.25x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="0.05",instance="a:8080",job="etcd-monitor"}', values: '1000+120x10'}
@@ -18,40 +19,51 @@ tests:
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="0.25",instance="a:8080",job="etcd-monitor"}', values: '1000+540x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '1000+660x10'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+600x10'}
+      - {series: 'etcd_monitor_probes_slow_total{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+240x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="0.05",instance="b:8080",job="etcd-monitor"}', values: '1000+120x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="0.1",instance="b:8080",job="etcd-monitor"}', values: '1000+240x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="0.25",instance="b:8080",job="etcd-monitor"}', values: '1000+300x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="+Inf",instance="b:8080",job="etcd-monitor"}', values: '1000+420x10'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m1",op="write",instance="b:8080",job="etcd-monitor"}', values: '1000+300x10'}
+      - {series: 'etcd_monitor_probes_slow_total{cluster="prod",member="m1",op="write",instance="b:8080",job="etcd-monitor"}', values: '0+60x10'}
       - {series: 'etcd_monitor_probe_duration_seconds{cluster="prod",member="m2",op="write",instance="a:8080",job="etcd-monitor"}', values: '{{schema:0 count:100 sum:10 offset:-5 buckets:[96 0 0 0 4]}}+{{schema:0 count:100 sum:10 offset:-5 buckets:[96 0 0 0 4]}}x10'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m2",op="write",instance="a:8080",job="etcd-monitor"}', values: '100+100x10'}
+      - {series: 'etcd_monitor_probes_slow_total{cluster="prod",member="m2",op="write",instance="a:8080",job="etcd-monitor"}', values: '0x10'}
       - {series: 'etcd_monitor_probe_duration_seconds{cluster="prod",member="m2",op="write",instance="b:8080",job="etcd-monitor"}', values: '{{schema:0 count:100 sum:10 offset:-5 buckets:[96 0 0 0 4]}}+{{schema:0 count:100 sum:10 offset:-5 buckets:[96 0 0 0 4]}}x10'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m2",op="write",instance="b:8080",job="etcd-monitor"}', values: '100+100x10'}
+      - {series: 'etcd_monitor_probes_slow_total{cluster="prod",member="m2",op="write",instance="b:8080",job="etcd-monitor"}', values: '0x10'}
       - {series: 'etcd_monitor_probe_duration_seconds{cluster="dev",member="m2",op="write",instance="a:8080",job="etcd-monitor"}', values: '{{schema:0 count:100 sum:10 offset:-5 buckets:[96 0 0 0 4]}}x8 {{schema:0 count:200 sum:10 offset:-5 buckets:[192 0 0 0 8]}} {{schema:0 count:300 sum:10 offset:-5 buckets:[288 0 0 0 12]}}'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="dev",member="m2",op="write",instance="a:8080",job="etcd-monitor"}', values: '100x8 200 300'}
+      - {series: 'etcd_monitor_probes_slow_total{cluster="dev",member="m2",op="write",instance="a:8080",job="etcd-monitor"}', values: '0x10'}
       # m6 was slow in the last two minutes. The latency of m7 is close to the
       # limit.
       - {series: 'etcd_monitor_probe_duration_seconds{cluster="prod",member="m6",op="write",instance="a:8080",job="etcd-monitor"}', values: '{{schema:0 count:100 sum:10 offset:-5 buckets:[100 0 0 0 0]}}+{{schema:0 count:100 sum:10 offset:-5 buckets:[100 0 0 0 0]}}x8 {{schema:0 count:1000 sum:10 offset:-5 buckets:[990 0 0 0 10]}} {{schema:0 count:1100 sum:10 offset:-5 buckets:[1080 0 0 0 20]}}'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m6",op="write",instance="a:8080",job="etcd-monitor"}', values: '100+100x8 1000 1100'}
+      - {series: 'etcd_monitor_probes_slow_total{cluster="prod",member="m6",op="write",instance="a:8080",job="etcd-monitor"}', values: '0x10'}
       - {series: 'etcd_monitor_probe_duration_seconds{cluster="prod",member="m7",op="write",instance="a:8080",job="etcd-monitor"}', values: '{{schema:0 count:100 sum:10 offset:-3 buckets:[100]}}+{{schema:0 count:100 sum:10 offset:-3 buckets:[100]}}x10'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m7",op="write",instance="a:8080",job="etcd-monitor"}', values: '100+100x10'}
+      - {series: 'etcd_monitor_probes_slow_total{cluster="prod",member="m7",op="write",instance="a:8080",job="etcd-monitor"}', values: '0x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m4",op="write",le="0.05",instance="a:8080",job="etcd-monitor"}', values: '1000+120x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m4",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '1000+600x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m4",op="write",le="0.25",instance="a:8080",job="etcd-monitor"}', values: '1000+600x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m4",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '1000+600x10'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m4",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+600x10'}
+      - {series: 'etcd_monitor_probes_slow_total{cluster="prod",member="m4",op="write",instance="a:8080",job="etcd-monitor"}', values: '0x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m4",op="read_serializable",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '1000+60x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m4",op="read_serializable",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '1000+240x10'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m4",op="read_serializable",instance="a:8080",job="etcd-monitor"}', values: '1000+240x10'}
+      - {series: 'etcd_monitor_probes_slow_total{cluster="prod",member="m4",op="read_serializable",instance="a:8080",job="etcd-monitor"}', values: '0+180x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m5",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '1000x8 2200+1200x1'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m5",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '1000x8 2440+1440x1'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m5",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000x8 2200+1200x1'}
+      - {series: 'etcd_monitor_probes_slow_total{cluster="prod",member="m5",op="write",instance="a:8080",job="etcd-monitor"}', values: '0x10'}
       - {series: 'etcd_monitor_probe_errors_total{cluster="prod",member="m5",op="write",reason="timeout",instance="a:8080",job="etcd-monitor"}', values: '1000x8 1240+240x1'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="dev",member="m1",op="write",le="0.05",instance="a:8080",job="etcd-monitor"}', values: '1000+120x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="dev",member="m1",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '1000+360x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="dev",member="m1",op="write",le="0.25",instance="a:8080",job="etcd-monitor"}', values: '1000+540x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="dev",member="m1",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '1000+600x10'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="dev",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+600x10'}
+      - {series: 'etcd_monitor_probes_slow_total{cluster="dev",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+60x10'}
       - {series: 'etcd_monitor_probe_errors_total{cluster="prod",member="m1",op="write",reason="timeout",instance="a:8080",job="etcd-monitor"}', values: '1000+60x10'}
       - {series: 'etcd_monitor_probe_errors_total{cluster="prod",member="m1",op="write",reason="timeout",instance="b:8080",job="etcd-monitor"}', values: '1000+120x10'}
       - {series: 'etcd_monitor_probe_errors_total{cluster="prod",member="m1",op="write",reason="refused",instance="a:8080",job="etcd-monitor"}', values: '1000+240x10'}
@@ -143,45 +155,56 @@ tests:
     interval: 1m
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x10'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.1x10'}
       - {series: 'etcd_monitor_cluster_up{cluster="dev",instance="a:8080",job="etcd-monitor"}', values: '1x10'}
       - {series: 'etcd_monitor_threshold{cluster="dev",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.1x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+1000x8 8960+960x1'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+1000x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+1000x10'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+1000x10'}
+      - {series: 'etcd_monitor_probes_slow_total{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000x8 1040 1080'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m2",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m2",op="write",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m2",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m2",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+100x10'}
+      - {series: 'etcd_monitor_probes_slow_total{cluster="prod",member="m2",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m2",op="write",le="0.1",instance="b:8080",job="etcd-monitor"}', values: '0+50x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m2",op="write",le="0.2",instance="b:8080",job="etcd-monitor"}', values: '0+100x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m2",op="write",le="+Inf",instance="b:8080",job="etcd-monitor"}', values: '0+100x10'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m2",op="write",instance="b:8080",job="etcd-monitor"}', values: '1000+100x10'}
+      - {series: 'etcd_monitor_probes_slow_total{cluster="prod",member="m2",op="write",instance="b:8080",job="etcd-monitor"}', values: '1000+50x10'}
       - {series: 'etcd_monitor_probe_duration_seconds{cluster="prod",member="m3",op="write",instance="a:8080",job="etcd-monitor"}', values: '{{schema:0 count:0 sum:0 offset:-5 buckets:[0 0 0 0 0]}}+{{schema:0 count:100 sum:1 offset:-5 buckets:[100 0 0 0 0]}}x8 {{schema:0 count:900 sum:10 offset:-5 buckets:[890 0 0 0 10]}} {{schema:0 count:1000 sum:10 offset:-5 buckets:[980 0 0 0 20]}}'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m3",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+100x8 900 1000'}
+      - {series: 'etcd_monitor_probes_slow_total{cluster="prod",member="m3",op="write",instance="a:8080",job="etcd-monitor"}', values: '0x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m4",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m4",op="write",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m4",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x10'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m4",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+0.57x10'}
+      - {series: 'etcd_monitor_probes_slow_total{cluster="prod",member="m4",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="dev",member="m4",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="dev",member="m4",op="write",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="dev",member="m4",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x10'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="dev",member="m4",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+200x10'}
+      - {series: 'etcd_monitor_probes_slow_total{cluster="dev",member="m4",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+100x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m4",op="read_serializable",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m4",op="read_serializable",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+200x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m4",op="read_serializable",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+200x10'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m4",op="read_serializable",instance="a:8080",job="etcd-monitor"}', values: '1000+200x10'}
+      - {series: 'etcd_monitor_probes_slow_total{cluster="prod",member="m4",op="read_serializable",instance="a:8080",job="etcd-monitor"}', values: '1000+100x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m6",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+3.15x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m6",op="write",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+6.3x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m6",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+6.3x10'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m6",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+6.3x10'}
+      - {series: 'etcd_monitor_probes_slow_total{cluster="prod",member="m6",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+3.15x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m7",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0+3x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m7",op="write",le="0.2",instance="a:8080",job="etcd-monitor"}', values: '0+6x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m7",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+6x10'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m7",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+6x10'}
+      - {series: 'etcd_monitor_probes_slow_total{cluster="prod",member="m7",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+3x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m5",op="write",le="0.1",instance="a:8080",job="etcd-monitor"}', values: '0x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m5",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+100x10'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m5",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+100x10'}
+      - {series: 'etcd_monitor_probes_slow_total{cluster="prod",member="m5",op="write",instance="a:8080",job="etcd-monitor"}', values: '1000+100x10'}
     promql_expr_test:
       - eval_time: 10m
         expr: round(etcd_monitor:probe_latency_seconds:p99, 0.001)
@@ -216,9 +239,11 @@ tests:
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="0.25",instance="a:8080",job="etcd-monitor"}', values: '0+60x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m1",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+60x10'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+60x10'}
+      - {series: 'etcd_monitor_probes_slow_total{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m2",op="write",le="0.25",instance="a:8080",job="etcd-monitor"}', values: '0x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m2",op="write",le="0.5",instance="a:8080",job="etcd-monitor"}', values: '0+60x10'}
       - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",member="m2",op="write",le="+Inf",instance="a:8080",job="etcd-monitor"}', values: '0+60x10'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m2",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+60x10'}
+      - {series: 'etcd_monitor_probes_slow_total{cluster="prod",member="m2",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+60x10'}
     promql_expr_test:
       - {eval_time: 10m, expr: 'count by (member) (ALERTS{alertname="EtcdProbeLatencyHigh"})', exp_samples: [{labels: '{member="m2"}', value: 1}]}

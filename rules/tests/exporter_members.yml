@@ -1,6 +1,6 @@
 # Members that are down, unstarted, learners, behind, or of another version.
 rule_files: [../etcd-monitor.rules.yml]
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-identity, etcd-monitor-yesterday, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-growth-trends, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-probes, etcd-monitor-probes-trends, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-requests-trends, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-resources-trends, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
 evaluation_interval: 15s
 
 tests:
@@ -8,8 +8,11 @@ tests:
     interval: 15s
     input_series:
       - {series: 'etcd_monitor_member_up{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1x100'}
+      - {series: 'etcd_monitor_member_down{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0x100'}
       - {series: 'etcd_monitor_member_up{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor"}', values: '1x3 0x13 1x80'}
+      - {series: 'etcd_monitor_member_down{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor"}', values: '0x3 1x13 0x80'}
       - {series: 'etcd_monitor_member_up{cluster="prod",member="m3",instance="a:8080",job="etcd-monitor"}', values: '1x3 0x11 1x80'}
+      - {series: 'etcd_monitor_member_down{cluster="prod",member="m3",instance="a:8080",job="etcd-monitor"}', values: '0x3 1x11 0x80'}
       - {series: 'etcd_monitor_member_unreachable{cluster="prod",member="m2",endpoint="http://m2:2379",reason="refused",instance="a:8080",job="etcd-monitor"}', values: '_x3 1x13 stale'}
       - {series: 'etcd_monitor_cluster_failure_tolerance{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '0x100'}
     promql_expr_test:
@@ -41,8 +44,10 @@ tests:
     interval: 15s
     input_series:
       - {series: 'etcd_monitor_member_up{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor"}', values: '_x4 0x9 stale'}
+      - {series: 'etcd_monitor_member_down{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor"}', values: '_x4 1x9 stale'}
       - {series: 'etcd_monitor_member_configured{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor"}', values: '0x40'}
       - {series: 'etcd_monitor_member_up{cluster="prod",member="m3",instance="a:8080",job="etcd-monitor"}', values: '_x4 0x9 stale 0x25'}
+      - {series: 'etcd_monitor_member_down{cluster="prod",member="m3",instance="a:8080",job="etcd-monitor"}', values: '_x4 1x9 stale 1x25'}
       - {series: 'etcd_monitor_member_configured{cluster="prod",member="m3",instance="a:8080",job="etcd-monitor"}', values: '0x13 stale 0x25'}
     promql_expr_test:
       - {eval_time: 4m, expr: 'count by (member) (ALERTS{alertname="EtcdMemberDown",alertstate="firing"})', exp_samples: [{value: 1, labels: '{member="m3"}'}]}
@@ -51,8 +56,10 @@ tests:
     interval: 15s
     input_series:
       - {series: 'etcd_monitor_member_up{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor"}', values: '1x3 0x90'}
+      - {series: 'etcd_monitor_member_down{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor"}', values: '0x3 1x90'}
       - {series: 'etcd_monitor_member_defrag_inflight{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor"}', values: '0x3 1x39 0x50'}
       - {series: 'etcd_monitor_member_up{cluster="prod",member="m3",instance="a:8080",job="etcd-monitor"}', values: '1x100'}
+      - {series: 'etcd_monitor_member_down{cluster="prod",member="m3",instance="a:8080",job="etcd-monitor"}', values: '0x100'}
       - {series: 'etcd_monitor_member_defrag_inflight{cluster="prod",member="m3",instance="a:8080",job="etcd-monitor"}', values: '1x100'}
     promql_expr_test:
       # The defragmentation ends at 11m and counts for two more minutes. The alert
@@ -65,8 +72,11 @@ tests:
     interval: 15s
     input_series:
       - {series: 'etcd_monitor_member_up{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1x100'}
+      - {series: 'etcd_monitor_member_down{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0x100'}
       - {series: 'etcd_monitor_member_up{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor"}', values: '1x100'}
+      - {series: 'etcd_monitor_member_down{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor"}', values: '0x100'}
       - {series: 'etcd_monitor_member_up{cluster="prod",member="m3",instance="a:8080",job="etcd-monitor"}', values: '0x19 stale _x59 1x20'}
+      - {series: 'etcd_monitor_member_down{cluster="prod",member="m3",instance="a:8080",job="etcd-monitor"}', values: '1x19 stale _x59 0x20'}
       - {series: 'etcd_monitor_member_advertised_reachable{cluster="prod",member="m2",endpoint="http://m2:2379",instance="a:8080",job="etcd-monitor"}', values: '1x19 stale _ 1x80'}
       - {series: 'etcd_monitor_member_advertised_reachable{cluster="prod",member="m3",endpoint="http://m3:2379",instance="a:8080",job="etcd-monitor"}', values: '1x19 stale _ 0x80'}
     promql_expr_test:
@@ -77,9 +87,11 @@ tests:
     interval: 15s
     input_series:
       - {series: 'etcd_monitor_member_up{cluster="nat",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1x100'}
+      - {series: 'etcd_monitor_member_down{cluster="nat",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0x100'}
       - {series: 'etcd_monitor_member_advertised_reachable{cluster="nat",member="m1",endpoint="http://10.0.0.1:2379",instance="a:8080",job="etcd-monitor"}', values: '0x100'}
       - {series: 'etcd_monitor_member_advertised_reachable{cluster="nat",member="m2",endpoint="http://10.0.0.2:2379",instance="a:8080",job="etcd-monitor"}', values: '0x100'}
       - {series: 'etcd_monitor_member_up{cluster="name",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1x100'}
+      - {series: 'etcd_monitor_member_down{cluster="name",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0x100'}
       - {series: 'etcd_monitor_member_advertised_reachable{cluster="name",member="m1",endpoint="http://etcd:2379",instance="a:8080",job="etcd-monitor"}', values: '1x100'}
       - {series: 'etcd_monitor_member_advertised_reachable{cluster="name",member="m2",endpoint="http://etcd:2379",instance="a:8080",job="etcd-monitor"}', values: '0x100'}
     promql_expr_test:
@@ -105,11 +117,13 @@ tests:
       - {series: 'etcd_monitor_member_unreachable{cluster="prod",member="",endpoint="https://etcd-2.example:2379",reason="timeout",instance="a:8080",job="etcd-monitor"}', values: '1x100'}
       - {series: 'etcd_monitor_member_configured{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1x100'}
       - {series: 'etcd_monitor_member_up{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1x100'}
+      - {series: 'etcd_monitor_member_down{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0x100'}
       - {series: 'etcd_monitor_member_configured{cluster="prod",member="m3",instance="a:8080",job="etcd-monitor"}', values: '0x100'}
       # An outdated address in the configuration.
       - {series: 'etcd_monitor_member_unreachable{cluster="left",member="",endpoint="https://etcd-3.example:2379",reason="dns",instance="a:8080",job="etcd-monitor"}', values: '1x100'}
       - {series: 'etcd_monitor_member_configured{cluster="left",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1x100'}
       - {series: 'etcd_monitor_member_up{cluster="left",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1x100'}
+      - {series: 'etcd_monitor_member_down{cluster="left",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0x100'}
       # It responds, but denies permission, so it is unknown which member it is.
       - {series: 'etcd_monitor_member_unreachable{cluster="prod",member="",endpoint="https://etcd-1.example:2379",reason="denied",instance="a:8080",job="etcd-monitor"}', values: '1x100'}
       # The other exporter has been running for longer.
@@ -173,7 +187,9 @@ tests:
     interval: 15s
     input_series:
       - {series: 'etcd_monitor_member_up{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor"}', values: '0x60'}
+      - {series: 'etcd_monitor_member_down{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor"}', values: '1x60'}
       - {series: 'etcd_monitor_member_up{cluster="prod",member="m2",instance="b:8080",job="etcd-monitor"}', values: '1x60'}
+      - {series: 'etcd_monitor_member_down{cluster="prod",member="m2",instance="b:8080",job="etcd-monitor"}', values: '0x60'}
     promql_expr_test:
       - {eval_time: 10m, expr: 'count_over_time(ALERTS{alertname="EtcdMemberDown",alertstate="firing"}[10m])', exp_samples: []}
 
@@ -181,7 +197,9 @@ tests:
     interval: 15s
     input_series:
       - {series: 'etcd_monitor_member_up{cluster="east",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0x60'}
+      - {series: 'etcd_monitor_member_down{cluster="east",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1x60'}
       - {series: 'etcd_monitor_member_up{cluster="west",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1x60'}
+      - {series: 'etcd_monitor_member_down{cluster="west",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0x60'}
       - {series: 'etcd_monitor_member_defrag_inflight{cluster="west",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1x60'}
     promql_expr_test:
       - {eval_time: 5m, expr: 'count by (cluster) (ALERTS{alertname="EtcdMemberDown",alertstate="firing"})', exp_samples: [{value: 1, labels: '{cluster="east"}'}]}

@@ -1,6 +1,6 @@
 # The alerts about the exporter, each by itself.
 rule_files: [../etcd-monitor.rules.yml]
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-identity, etcd-monitor-yesterday, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-growth-trends, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-probes, etcd-monitor-probes-trends, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-requests-trends, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-resources-trends, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
 evaluation_interval: 1m
 
 tests:
@@ -66,12 +66,15 @@ tests:
       - {series: 'up{instance="node-1",job="etcd-monitor"}', values: '1x9 0x90'}
       - {series: 'etcd_monitor_build_info{instance="node-1",job="etcd-monitor",version="1.0.0"}', values: '1x9 stale'}
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="node-1",job="etcd-monitor"}', values: '1x9 stale'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="prod",subject="name",instance="node-1",job="etcd-monitor"}', values: '1x9 stale'}
       - {series: 'up{instance="node-2",job="etcd-monitor"}', values: '1x59 0x40'}
       - {series: 'etcd_monitor_build_info{instance="node-2",job="etcd-monitor",version="1.0.0"}', values: '1x59 stale'}
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="node-2",job="etcd-monitor"}', values: '0x59 stale'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="prod",subject="name",instance="node-2",job="etcd-monitor"}', values: '1x59 stale'}
       - {series: 'up{instance="node-3",job="etcd-monitor"}', values: '1x59 0x40'}
       - {series: 'etcd_monitor_build_info{instance="node-3",job="etcd-monitor",version="1.0.0"}', values: '1x59 stale'}
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="node-3",job="etcd-monitor"}', values: '1x59 stale'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="prod",subject="name",instance="node-3",job="etcd-monitor"}', values: '1x59 stale'}
     promql_expr_test:
       - {eval_time: 24m, expr: 'ALERTS{alertname="EtcdMonitorDown",alertstate="firing",severity!="none"}', exp_samples: []}
       - eval_time: 25m
@@ -115,10 +118,12 @@ tests:
       - {series: 'up{instance="a:8080",job="etcd-monitor"}', values: '1x9 0x40'}
       - {series: 'etcd_monitor_build_info{instance="a:8080",job="etcd-monitor",version="1.0.0"}', values: '1x9 stale'}
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x9 stale'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="prod",subject="name",instance="a:8080",job="etcd-monitor"}', values: '1x9 stale'}
       - {series: 'etcd_monitor_cluster_up{cluster="staging",instance="a:8080",job="etcd-monitor"}', values: '1x9 stale'}
       - {series: 'up{instance="b:8080",job="etcd-monitor"}', values: '1x50'}
       - {series: 'etcd_monitor_build_info{instance="b:8080",job="etcd-monitor",version="1.0.0"}', values: '1x50'}
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="b:8080",job="etcd-monitor"}', values: '1x50'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="prod",subject="name",instance="b:8080",job="etcd-monitor"}', values: '1x50'}
     promql_expr_test:
       - eval_time: 40m
         expr: count by (instance, severity) (ALERTS{alertname="EtcdMonitorDown",severity!="none"})
@@ -130,11 +135,15 @@ tests:
       - {series: 'up{instance="a:8080",job="etcd-monitor"}', values: '1x199 0x60'}
       - {series: 'etcd_monitor_build_info{instance="a:8080",job="etcd-monitor",version="1.0.0"}', values: '1x199 stale'}
       - {series: 'etcd_monitor_cluster_up{cluster="old",instance="a:8080",job="etcd-monitor"}', values: '1x9 stale'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="old",subject="name",instance="a:8080",job="etcd-monitor"}', values: '1x9 stale'}
       - {series: 'etcd_monitor_cluster_up{cluster="new",instance="a:8080",job="etcd-monitor"}', values: '_x10 1x189 stale'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="new",subject="name",instance="a:8080",job="etcd-monitor"}', values: '_x10 1x189 stale'}
       - {series: 'up{instance="b:8080",job="etcd-monitor"}', values: '1x260'}
       - {series: 'etcd_monitor_build_info{instance="b:8080",job="etcd-monitor",version="1.0.0"}', values: '1x260'}
       - {series: 'etcd_monitor_cluster_up{cluster="old",instance="b:8080",job="etcd-monitor"}', values: '1x9 stale'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="old",subject="name",instance="b:8080",job="etcd-monitor"}', values: '1x9 stale'}
       - {series: 'etcd_monitor_cluster_up{cluster="new",instance="b:8080",job="etcd-monitor"}', values: '_x10 1x250'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="new",subject="name",instance="b:8080",job="etcd-monitor"}', values: '_x10 1x250'}
     promql_expr_test:
       - eval_time: 250m
         expr: count by (instance, severity) (ALERTS{alertname="EtcdMonitorDown",severity!="none"})
@@ -193,7 +202,9 @@ tests:
       - {series: 'etcd_monitor_cluster_quorum_unknown{cluster="prod",reason="auth",instance="a:8080",job="etcd-monitor"}', values: '_x1 1x3 stale 1x10 stale'}
       - {series: 'etcd_monitor_cluster_quorum_unknown{cluster="unreachable",reason="no_answer",instance="a:8080",job="etcd-monitor"}', values: '1x40'}
       - {series: 'etcd_monitor_cluster_quorum_unknown{cluster="another exporter can",reason="auth",instance="a:8080",job="etcd-monitor"}', values: '1x40'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="another exporter can",subject="name",instance="a:8080",job="etcd-monitor"}', values: '1x40'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="another exporter can",instance="b:8080",job="etcd-monitor"}', values: '1x40'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="another exporter can",subject="name",instance="b:8080",job="etcd-monitor"}', values: '1x40'}
     promql_expr_test:
       # It recovered for a minute, so `for` starts again.
       - {eval_time: 10m, expr: 'ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing"}', exp_samples: []}

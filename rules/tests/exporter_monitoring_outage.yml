@@ -1,6 +1,6 @@
 # An exporter that is down or stuck, and the dead man's switch, with all rules loaded.
 rule_files: [../etcd-monitor.rules.yml]
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-identity, etcd-monitor-yesterday, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-growth-trends, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-probes, etcd-monitor-probes-trends, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-requests-trends, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-resources-trends, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
 evaluation_interval: 1m
 
 tests:
@@ -13,7 +13,9 @@ tests:
       - {series: 'up{instance="m1:2379",job="etcd"}', values: '0x50'}
       - {series: 'etcd_monitor_build_info{instance="a:8080",job="monitoring",version="1.0.0",revision="x",branch="main",goversion="go1.26",goos="linux",goarch="amd64",tags="none"}', values: '1x9 stale'}
       - {series: 'etcd_monitor_member_up{cluster="prod",member="m1",instance="a:8080",job="monitoring"}', values: '1x9 stale'}
+      - {series: 'etcd_monitor_member_down{cluster="prod",member="m1",instance="a:8080",job="monitoring"}', values: '0x9 stale'}
       - {series: 'etcd_monitor_member_up{cluster="prod",member="m2",instance="a:8080",job="monitoring"}', values: '1x9 stale'}
+      - {series: 'etcd_monitor_member_down{cluster="prod",member="m2",instance="a:8080",job="monitoring"}', values: '0x9 stale'}
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="monitoring"}', values: '1x9 stale'}
     promql_expr_test:
       - {eval_time: 14m, expr: 'ALERTS{alertstate="firing",severity="critical"}', exp_samples: []}
@@ -56,6 +58,10 @@ tests:
       - {series: 'up{instance="a:8080",job="etcd-monitor"}', values: '1x19 0x99 1x60'}
       - {series: 'etcd_monitor_build_info{instance="a:8080",job="etcd-monitor",version="1.0.0"}', values: '1x19 stale _x98 1x60'}
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x19 stale _x98 1x60'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="max_db_size_bytes",instance="a:8080",job="etcd-monitor"}', values: '8589934592x19 stale _x98 8589934592x60'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="min_free_quota_ratio",instance="a:8080",job="etcd-monitor"}', values: '0.1x19 stale _x98 0.1x60'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="db_quota_ratio_warning",instance="a:8080",job="etcd-monitor"}', values: '0.8x19 stale _x98 0.8x60'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="db_quota_ratio_critical",instance="a:8080",job="etcd-monitor"}', values: '0.95x19 stale _x98 0.95x60'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '0x19 stale _x98 1x60'}
       - {series: 'etcd_monitor_cluster_hash_mismatch{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x19 stale _x98 0x60'}
       - {series: 'etcd_monitor_member_alarm_active{cluster="prod",member="m1",alarm="NOSPACE",instance="a:8080",job="etcd-monitor"}', values: '0x9 1x9 stale _x98 0x60'}
@@ -67,7 +73,9 @@ tests:
       - {series: 'up{instance="b:8080",job="etcd-monitor"}', values: '1x200'}
       - {series: 'etcd_monitor_build_info{instance="b:8080",job="etcd-monitor",version="1.0.0"}', values: '1x200'}
       - {series: 'etcd_monitor_cluster_up{cluster="other",instance="a:8080",job="etcd-monitor"}', values: '1x19 stale _x98 1x60'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="other",subject="name",instance="a:8080",job="etcd-monitor"}', values: '1x19 stale _x98 1x60'}
       - {series: 'etcd_monitor_cluster_up{cluster="other",instance="b:8080",job="etcd-monitor"}', values: '1x200'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="other",subject="name",instance="b:8080",job="etcd-monitor"}', values: '1x200'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="other",instance="a:8080",job="etcd-monitor"}', values: '0x19 stale _x98 1x60'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="other",instance="b:8080",job="etcd-monitor"}', values: '0x19 1x180'}
     promql_expr_test:
@@ -115,9 +123,11 @@ tests:
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x4 stale _x19 1x15'}
       - {series: 'etcd_monitor_cluster_quorum_unknown{cluster="prod",reason="stuck",instance="a:8080",job="etcd-monitor"}', values: '_x5 1x19 stale'}
       - {series: 'etcd_monitor_cluster_up{cluster="shared",instance="a:8080",job="etcd-monitor"}', values: '1x4 stale _x19 1x15'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="shared",subject="name",instance="a:8080",job="etcd-monitor"}', values: '1x4 stale _x19 1x15'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="shared",instance="a:8080",job="etcd-monitor"}', values: '1x4 stale _x19 1x15'}
       - {series: 'etcd_monitor_cluster_quorum_unknown{cluster="shared",reason="stuck",instance="a:8080",job="etcd-monitor"}', values: '_x5 1x19 stale'}
       - {series: 'etcd_monitor_cluster_up{cluster="shared",instance="b:8080",job="etcd-monitor"}', values: '1x40'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="shared",subject="name",instance="b:8080",job="etcd-monitor"}', values: '1x40'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="shared",instance="b:8080",job="etcd-monitor"}', values: '1x40'}
     promql_expr_test:
       - {eval_time: 10m, expr: 'ALERTS{alertstate="firing",severity="critical"}', exp_samples: []}

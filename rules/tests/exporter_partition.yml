@@ -1,6 +1,6 @@
 # Partitions, split brain, mixed-up clusters, elections.
 rule_files: [../etcd-monitor.rules.yml]
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-identity, etcd-monitor-yesterday, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-growth-trends, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-probes, etcd-monitor-probes-trends, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-requests-trends, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-resources-trends, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
 evaluation_interval: 15s
 
 tests:
@@ -52,9 +52,13 @@ tests:
     interval: 15s
     input_series:
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x60'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="prod",subject="name",instance="a:8080",job="etcd-monitor"}', values: '1x60'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="b:8080",job="etcd-monitor"}', values: '1x3 0x7 1x40'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="prod",subject="name",instance="b:8080",job="etcd-monitor"}', values: '1x52'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="agreed",instance="a:8080",job="etcd-monitor"}', values: '0x60'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="agreed",subject="name",instance="a:8080",job="etcd-monitor"}', values: '1x60'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="agreed",instance="b:8080",job="etcd-monitor"}', values: '0x60'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="agreed",subject="name",instance="b:8080",job="etcd-monitor"}', values: '1x60'}
     promql_expr_test:
       - {eval_time: 1m45s, expr: 'ALERTS{alertname="EtcdNetworkPartition",alertstate="firing"}', exp_samples: []}
       - eval_time: 2m
@@ -68,7 +72,9 @@ tests:
     interval: 15s
     input_series:
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x60'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="prod",subject="name",instance="a:8080",job="etcd-monitor"}', values: '1x60'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="b:8080",job="etcd-monitor"}', values: '1x3 0x3 1x40'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="prod",subject="name",instance="b:8080",job="etcd-monitor"}', values: '1x48'}
     promql_expr_test:
       - {eval_time: 7m, expr: 'count_over_time(ALERTS{alertname="EtcdNetworkPartition",alertstate="firing"}[7m])', exp_samples: []}
 

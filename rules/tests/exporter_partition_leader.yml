@@ -1,6 +1,6 @@
 # How often the leader may change.
 rule_files: [../etcd-monitor.rules.yml]
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-identity, etcd-monitor-yesterday, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-growth-trends, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-probes, etcd-monitor-probes-trends, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-requests-trends, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-resources-trends, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
 evaluation_interval: 1m
 
 tests:
@@ -8,7 +8,9 @@ tests:
     interval: 1m
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="four",instance="a:8080",job="etcd-monitor"}', values: '1x150'}
+      - {series: 'etcd_monitor_threshold{cluster="four",name="max_leader_changes_per_hour",instance="a:8080",job="etcd-monitor"}', values: '3x150'}
       - {series: 'etcd_monitor_cluster_up{cluster="three",instance="a:8080",job="etcd-monitor"}', values: '1x150'}
+      - {series: 'etcd_monitor_threshold{cluster="three",name="max_leader_changes_per_hour",instance="a:8080",job="etcd-monitor"}', values: '3x150'}
       - {series: 'etcd_monitor_cluster_voters{cluster="four",instance="a:8080",job="etcd-monitor"}', values: '3x150'}
       - {series: 'etcd_monitor_cluster_voters{cluster="three",instance="a:8080",job="etcd-monitor"}', values: '3x150'}
       - {series: 'etcd_monitor_cluster_leader_changes_total{cluster="four",instance="a:8080",job="etcd-monitor"}', values: '7x4 8x4 9x4 10x4 11x130'}
@@ -29,9 +31,11 @@ tests:
     interval: 1m
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="five",instance="a:8080",job="etcd-monitor"}', values: '1x100'}
+      - {series: 'etcd_monitor_threshold{cluster="five",name="max_leader_changes_per_hour",instance="a:8080",job="etcd-monitor"}', values: '3x100'}
       - {series: 'etcd_monitor_cluster_voters{cluster="five",instance="a:8080",job="etcd-monitor"}', values: '5x100'}
       - {series: 'etcd_monitor_cluster_leader_changes_total{cluster="five",instance="a:8080",job="etcd-monitor"}', values: '0x4 1x4 2x4 3x4 4x4 5x70'}
       - {series: 'etcd_monitor_cluster_up{cluster="six changes",instance="a:8080",job="etcd-monitor"}', values: '1x100'}
+      - {series: 'etcd_monitor_threshold{cluster="six changes",name="max_leader_changes_per_hour",instance="a:8080",job="etcd-monitor"}', values: '3x100'}
       - {series: 'etcd_monitor_cluster_voters{cluster="six changes",instance="a:8080",job="etcd-monitor"}', values: '5x100'}
       - {series: 'etcd_monitor_cluster_leader_changes_total{cluster="six changes",instance="a:8080",job="etcd-monitor"}', values: '0x4 1x4 2x4 3x4 4x4 5x4 6x70'}
     promql_expr_test:
@@ -54,6 +58,7 @@ tests:
     interval: 1m
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x100'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="max_leader_changes_per_hour",instance="a:8080",job="etcd-monitor"}', values: '3x100'}
       - {series: 'etcd_monitor_cluster_voters{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '3x100'}
       - {series: 'etcd_monitor_cluster_leader_changes_total{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '31x20 0x70'}
       - {series: 'etcd_monitor_cluster_leader_changes_total{cluster="prod",instance="b:8080",job="etcd-monitor"}', values: '40x30 stale'}

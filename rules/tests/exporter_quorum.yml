@@ -1,6 +1,6 @@
 # Quorum, reachability and fault tolerance. '1x3' is 1 1 1 1.
 rule_files: [../etcd-monitor.rules.yml]
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-identity, etcd-monitor-yesterday, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-growth-trends, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-probes, etcd-monitor-probes-trends, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-requests-trends, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-resources-trends, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
 evaluation_interval: 15s
 
 tests:
@@ -28,9 +28,13 @@ tests:
     interval: 15s
     input_series:
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="one",instance="a:8080",job="etcd-monitor"}', values: '0x40'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="one",subject="name",instance="a:8080",job="etcd-monitor"}', values: '1x40'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="one",instance="b:8080",job="etcd-monitor"}', values: '1x40'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="one",subject="name",instance="b:8080",job="etcd-monitor"}', values: '1x40'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="both",instance="a:8080",job="etcd-monitor"}', values: '0x40'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="both",subject="name",instance="a:8080",job="etcd-monitor"}', values: '1x40'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="both",instance="b:8080",job="etcd-monitor"}', values: '0x40'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="both",subject="name",instance="b:8080",job="etcd-monitor"}', values: '1x40'}
     promql_expr_test:
       - {eval_time: 5m, expr: 'count by (cluster) (ALERTS{alertname="EtcdQuorumLost",alertstate="firing"})', exp_samples: [{value: 1, labels: '{cluster="both"}'}]}
 
@@ -72,7 +76,9 @@ tests:
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x3 0x19 1x40'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x3 stale _x19 1x40'}
       - {series: 'etcd_monitor_cluster_up{cluster="seen by one",instance="a:8080",job="etcd-monitor"}', values: '0x60'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="seen by one",subject="name",instance="a:8080",job="etcd-monitor"}', values: '1x60'}
       - {series: 'etcd_monitor_cluster_up{cluster="seen by one",instance="b:8080",job="etcd-monitor"}', values: '1x60'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="seen by one",subject="name",instance="b:8080",job="etcd-monitor"}', values: '1x60'}
     promql_expr_test:
       - {eval_time: 2m45s, expr: 'ALERTS{alertname="EtcdClusterUnreachable",alertstate="firing"}', exp_samples: []}
       - eval_time: 3m
@@ -116,7 +122,9 @@ tests:
       - {series: 'etcd_monitor_cluster_up{cluster="gone",instance="a:8080",job="etcd-monitor"}', values: '1x10 stale'}
       - {series: 'etcd_monitor_cluster_up{cluster="stays",instance="a:8080",job="etcd-monitor"}', values: '1x100'}
       - {series: 'etcd_monitor_cluster_up{cluster="moves to another exporter",instance="a:8080",job="etcd-monitor"}', values: '1x10 stale'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="moves to another exporter",subject="name",instance="a:8080",job="etcd-monitor"}', values: '1x10 stale'}
       - {series: 'etcd_monitor_cluster_up{cluster="moves to another exporter",instance="b:8080",job="etcd-monitor"}', values: '_x10 1x90'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="moves to another exporter",subject="name",instance="b:8080",job="etcd-monitor"}', values: '_x10 1x90'}
     promql_expr_test:
       - {eval_time: 20m45s, expr: 'ALERTS{alertname="EtcdClusterNoLongerObserved",alertstate="firing"}', exp_samples: []}
       - eval_time: 21m
@@ -161,6 +169,7 @@ tests:
     interval: 15s
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="one",instance="a:8080",job="etcd-monitor"}', values: '1x100'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="one",subject="name",instance="a:8080",job="etcd-monitor"}', values: '1x100'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="one",instance="a:8080",job="etcd-monitor"}', values: '1x100'}
       - {series: 'etcd_monitor_cluster_voters{cluster="one",instance="a:8080",job="etcd-monitor"}', values: '1x100'}
       - {series: 'etcd_monitor_cluster_voters_up{cluster="one",instance="a:8080",job="etcd-monitor"}', values: '1x100'}
@@ -169,6 +178,7 @@ tests:
       # Another exporter cannot reach it, and does not know that it has only one
       # member.
       - {series: 'etcd_monitor_cluster_up{cluster="one",instance="b:8080",job="etcd-monitor"}', values: '0x100'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="one",subject="name",instance="b:8080",job="etcd-monitor"}', values: '1x100'}
       - {series: 'etcd_monitor_threshold{cluster="one",name="min_available_nodes",instance="a:8080",job="etcd-monitor"}', values: '1x100'}
       - {series: 'etcd_monitor_threshold{cluster="one",name="min_available_nodes",instance="b:8080",job="etcd-monitor"}', values: '2x100'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="two",instance="a:8080",job="etcd-monitor"}', values: '1x100'}

@@ -1,6 +1,6 @@
 # New connections fail while open ones work.
 rule_files: [../etcd-monitor.rules.yml]
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-identity, etcd-monitor-yesterday, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-growth-trends, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-probes, etcd-monitor-probes-trends, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-requests-trends, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-resources-trends, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
 evaluation_interval: 1m
 
 tests:
@@ -11,7 +11,9 @@ tests:
       - {series: 'etcd_monitor_cluster_accepts_connections{cluster="brief",instance="a:8080",job="etcd-monitor"}', values: '1 1 0 0 1x20'}
       - {series: 'etcd_monitor_cluster_accepts_connections{cluster="one scrape",instance="a:8080",job="etcd-monitor"}', values: '1 1 0 stale'}
       - {series: 'etcd_monitor_cluster_accepts_connections{cluster="two",instance="a:8080",job="etcd-monitor"}', values: '0x25'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="two",subject="name",instance="a:8080",job="etcd-monitor"}', values: '1x25'}
       - {series: 'etcd_monitor_cluster_accepts_connections{cluster="two",instance="b:8080",job="etcd-monitor"}', values: '1x25'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="two",subject="name",instance="b:8080",job="etcd-monitor"}', values: '1x25'}
       - {series: 'etcd_monitor_cluster_cause{cluster="prod",kind="clients_locked_out",cause="The name is wrong.",instance="a:8080",job="etcd-monitor"}', values: '1x15'}
     promql_expr_test:
       - {eval_time: 4m, expr: 'ALERTS{alertname="EtcdNewConnectionsFailing",alertstate="firing"}', exp_samples: []}

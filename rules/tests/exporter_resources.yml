@@ -1,6 +1,6 @@
 # Resources that members use, and clients that use too many.
 rule_files: [../etcd-monitor.rules.yml]
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-identity, etcd-monitor-yesterday, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-growth-trends, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-probes, etcd-monitor-probes-trends, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-requests-trends, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-resources-trends, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
 evaluation_interval: 1m
 
 tests:
@@ -74,16 +74,19 @@ tests:
     interval: 1m
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x40'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="leases",instance="a:8080",job="etcd-monitor"}', values: '100000x40'}
       # m2 was started later and has counted fewer.
       - {series: 'etcd_monitor_member_leases_granted_total{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '500000x1 500001x3 stale _x1 500001x40'}
       - {series: 'etcd_monitor_member_leases_revoked_total{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '400000x40'}
       - {series: 'etcd_monitor_member_leases_granted_total{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor"}', values: '10x40'}
       - {series: 'etcd_monitor_member_leases_revoked_total{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor"}', values: '400000x40'}
       - {series: 'etcd_monitor_cluster_up{cluster="below",instance="a:8080",job="etcd-monitor"}', values: '1x40'}
+      - {series: 'etcd_monitor_threshold{cluster="below",name="leases",instance="a:8080",job="etcd-monitor"}', values: '100000x40'}
       - {series: 'etcd_monitor_member_leases_granted_total{cluster="below",member="m1",instance="a:8080",job="etcd-monitor"}', values: '100000x40'}
       - {series: 'etcd_monitor_member_leases_revoked_total{cluster="below",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0x40'}
       # The counters have restarted, but the leases were listed.
       - {series: 'etcd_monitor_cluster_up{cluster="listed",instance="a:8080",job="etcd-monitor"}', values: '1x40'}
+      - {series: 'etcd_monitor_threshold{cluster="listed",name="leases",instance="a:8080",job="etcd-monitor"}', values: '100000x40'}
       - {series: 'etcd_monitor_cluster_leases{cluster="listed",instance="a:8080",job="etcd-monitor"}', values: '0x1 100001x3 stale _x6 100001x30'}
       - {series: 'etcd_monitor_member_leases_granted_total{cluster="listed",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0x40'}
       - {series: 'etcd_monitor_member_leases_revoked_total{cluster="listed",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0x40'}

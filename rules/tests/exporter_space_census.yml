@@ -1,6 +1,6 @@
 # What a census has found, in a Pushgateway. Time starts at 0, and the census is two days old at 20m.
 rule_files: [../etcd-monitor.rules.yml]
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-identity, etcd-monitor-yesterday, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-growth-trends, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-probes, etcd-monitor-probes-trends, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-requests-trends, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-resources-trends, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
 evaluation_interval: 1m
 
 tests:
@@ -8,6 +8,9 @@ tests:
     interval: 1m
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x30'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="min_free_quota_ratio",instance="a:8080",job="etcd-monitor"}', values: '0.1x30'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="db_quota_ratio_warning",instance="a:8080",job="etcd-monitor"}', values: '0.8x30'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="db_quota_ratio_critical",instance="a:8080",job="etcd-monitor"}', values: '0.95x30'}
       # The smallest quota counts.
       - {series: 'etcd_monitor_member_db_quota_bytes{cluster="prod",member="m1",source="status",instance="a:8080",job="etcd-monitor"}', values: '8000000000x30'}
       - {series: 'etcd_monitor_member_db_quota_bytes{cluster="prod",member="m2",source="status",instance="a:8080",job="etcd-monitor"}', values: '16000000000x30'}
@@ -20,6 +23,9 @@ tests:
       - {series: 'etcd_monitor_census_timestamp_seconds{cluster="unknown",instance="",job="etcd-monitor-census"}', values: '-171600x30'}
       - {series: 'etcd_monitor_census_resource_bytes{cluster="unknown",resource="pods",instance="",job="etcd-monitor-census"}', values: '8000000000x30'}
       - {series: 'etcd_monitor_cluster_up{cluster="none",instance="a:8080",job="etcd-monitor"}', values: '1x30'}
+      - {series: 'etcd_monitor_threshold{cluster="none",name="min_free_quota_ratio",instance="a:8080",job="etcd-monitor"}', values: '0.1x30'}
+      - {series: 'etcd_monitor_threshold{cluster="none",name="db_quota_ratio_warning",instance="a:8080",job="etcd-monitor"}', values: '0.8x30'}
+      - {series: 'etcd_monitor_threshold{cluster="none",name="db_quota_ratio_critical",instance="a:8080",job="etcd-monitor"}', values: '0.95x30'}
       - {series: 'etcd_monitor_member_db_quota_bytes{cluster="none",member="m1",source="status",instance="a:8080",job="etcd-monitor"}', values: '1e300x30'}
       - {series: 'etcd_monitor_census_timestamp_seconds{cluster="none",instance="",job="etcd-monitor-census"}', values: '-171600x30'}
       - {series: 'etcd_monitor_census_resource_bytes{cluster="none",resource="pods",instance="",job="etcd-monitor-census"}', values: '8000000000x30'}

@@ -1,6 +1,6 @@
 # The limits that other rules read. '1x5' is 1 1 1 1 1 1.
 rule_files: [../etcd-monitor.rules.yml]
-group_eval_order: [etcd-monitor-thresholds, etcd-monitor-namesakes, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-latency-bounds, etcd-monitor-probes, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
+group_eval_order: [etcd-monitor-thresholds, etcd-monitor-identity, etcd-monitor-yesterday, etcd-monitor-quorum, etcd-monitor-availability, etcd-monitor-partition, etcd-monitor-members, etcd-monitor-alarms, etcd-monitor-revision, etcd-monitor-keys, etcd-monitor-database, etcd-monitor-growth, etcd-monitor-growth-trends, etcd-monitor-certificates, etcd-monitor-backups, etcd-monitor-restarts, etcd-monitor-probes, etcd-monitor-probes-trends, etcd-monitor-disk, etcd-monitor-raft, etcd-monitor-requests, etcd-monitor-requests-trends, etcd-monitor-writes, etcd-monitor-resources, etcd-monitor-resources-trends, etcd-monitor-benchmark, etcd-monitor-itself, etcd-monitor-endpoints, etcd-monitor-duties, etcd-monitor-input, etcd-monitor-causes, etcd-monitor-returns]
 evaluation_interval: 30s
 
 tests:
@@ -10,9 +10,13 @@ tests:
     interval: 1m
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="default",instance="a:8080",job="etcd-monitor"}', values: '1x5'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="default",subject="name",instance="a:8080",job="etcd-monitor"}', values: '1x5'}
       - {series: 'etcd_monitor_cluster_up{cluster="set",instance="a:8080",job="etcd-monitor"}', values: '1x9'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="set",subject="name",instance="a:8080",job="etcd-monitor"}', values: '1x9'}
       - {series: 'etcd_monitor_cluster_up{cluster="default",instance="b:8080",job="etcd-monitor"}', values: '1x5'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="default",subject="name",instance="b:8080",job="etcd-monitor"}', values: '1x5'}
       - {series: 'etcd_monitor_cluster_up{cluster="set",instance="b:8080",job="etcd-monitor"}', values: '1x9'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="set",subject="name",instance="b:8080",job="etcd-monitor"}', values: '1x9'}
       - {series: 'etcd_monitor_cluster_voters{cluster="default",instance="a:8080",job="etcd-monitor"}', values: '1x5'}
       - {series: 'etcd_monitor_cluster_voters{cluster="default",instance="b:8080",job="etcd-monitor"}', values: '5x5'}
       - {series: 'etcd_monitor_cluster_voters{cluster="set",instance="a:8080",job="etcd-monitor"}', values: '1x9'}

@@ -46,8 +46,8 @@ func (m Manifest) validate() error {
 // would be too large. The names omit their common prefix. The list is fixed, because moving a group resets
 // the state of its alerts. The chart's prometheusrule.yaml contains the same list.
 var additionalGroups = []string{
-	"availability", "backups", "benchmark", "causes", "duties", "growth", "input", "keys", "latency-bounds",
-	"members", "namesakes", "raft", "resources", "restarts", "returns", "thresholds", "writes",
+	"availability", "backups", "benchmark", "causes", "duties", "growth", "growth-trends", "identity", "input", "keys", "members",
+	"probes-trends", "raft", "requests-trends", "resources", "resources-trends", "restarts", "returns", "thresholds", "writes", "yesterday",
 }
 
 // maxAppliedSize is the maximum size of a PrometheusRule object as JSON, in bytes. kubectl apply stores that

@@ -35,7 +35,7 @@ func (r recording) answered(bucket string) []float64 {
 	return r.series["etcd_monitor_probes_answered_total"+labels[:strings.LastIndex(labels, `,le="`)]+"}"]
 }
 
-var slowness = regexp.MustCompile(`^\w+(slow_appl|slow_read_indexes|heartbeat_send_failures|stalls)\w*_total\{`)
+var slowness = regexp.MustCompile(`^\w+(probes_slow|slow_appl|slow_read_indexes|heartbeat_send_failures|stalls)\w*_total\{`)
 
 // calm makes everything that was answered count as fast, except during a fault that is about latency.
 // Errors and timeouts stay.

@@ -99,10 +99,14 @@ func (f inventedFault) input(scrape, evaluate time.Duration) evaluation {
 		First: epoch.Add(first), From: epoch.Add(-4 * evaluate), Until: epoch.Add(end), Limit: epoch.Add(end),
 		Scrape: scrape, Evaluation: evaluate, Past: pagesPast, Series: map[string][]run{},
 	}
+	series := map[string][]float64{}
 	for at := first; at <= end; at += scrape {
 		for name, v := range f.samples(at) {
-			in.Series[name] = append(in.Series[name], run{Scrapes: 1, First: v})
+			series[name] = append(series[name], v)
 		}
+	}
+	for name, values := range withCounts(series) {
+		in.Series[name] = runsOf(values)
 	}
 	return in
 }

@@ -37,7 +37,7 @@ func TestEachOutagePagesBesideAHealthyNamesake(t *testing.T) {
 	seen := p.watch()
 	etcdtest.Eventually(t, detect, "Prometheus has seen each quorum", func() bool {
 		var answer struct{ Data struct{ Result []any } }
-		err := getJSON(t.Context(), p.url+"/api/v1/query?query=etcd_monitor:namesake_has_quorum==1", &answer)
+		err := getJSON(t.Context(), p.url+"/api/v1/query?query=etcd_monitor:quorum_seen", &answer)
 		return err == nil && len(answer.Data.Result) == len(addresses)
 	})
 

@@ -100,7 +100,7 @@ func (n night) scrapes(end time.Duration) map[string][]float64 {
 			}
 		}
 	}
-	return s.series
+	return withCounts(s.series)
 }
 
 // scrapeExporter scrapes the old address of an exporter, the new one, or both while they overlap.

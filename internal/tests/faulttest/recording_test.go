@@ -65,9 +65,9 @@ func TestRecordingsContainAllMetricsUsedByRules(t *testing.T) {
 	text, err := os.ReadFile(metricsFile)
 	etcdtest.OK(t, err)
 
-	// No recorded fault involves a namesake or many leases, and no alert reads the availability.
-	kept := append(strings.Fields(string(text)), "etcd_monitor_cluster_identity", "etcd_monitor_cluster_leases",
-		"etcd_monitor_cluster_availability_seconds_total")
+	// No recorded fault involves two clusters of one name or many leases, and no alert reads the availability.
+	kept := append(slices.Concat(strings.Fields(string(text)), derivedMetrics), "etcd_monitor_cluster_identity",
+		"etcd_monitor_cluster_leases", "etcd_monitor_cluster_availability_seconds_total")
 	for _, name := range metricsOfRules(t) {
 		if !slices.Contains(kept, name) {
 			t.Errorf("%s was not kept: run make faults-record", name)
@@ -78,7 +78,8 @@ func TestRecordingsContainAllMetricsUsedByRules(t *testing.T) {
 // condense turns scrapes into a recording.
 func (all scrapes) condense(t *testing.T) []byte {
 	t.Helper()
-	wanted, series := metricsOfRules(t), map[string][]float64{}
+	wanted, series := slices.Concat(metricsOfRules(t), sourceMetrics), map[string][]float64{}
+	slices.Sort(wanted)
 	for i, round := range all.Rounds {
 		for _, s := range round {
 			for name, v := range s.samples(t, wanted) {

@@ -83,6 +83,7 @@ func (s *scenario) input(t *testing.T, v variant) (in evaluation, repaired time.
 		t.Log("recorded on a busy machine: latency is left out")
 		r.calm(s)
 	}
+	withCounts(r.series)
 
 	in = evaluation{First: epoch, From: epoch, Scrape: scrapeEvery, Evaluation: evaluateEvery}
 	at := func(round int) time.Time { return epoch.Add(time.Duration(round-r.healthy) * scrapeEvery) }
@@ -101,6 +102,7 @@ func (s *scenario) input(t *testing.T, v variant) (in evaluation, repaired time.
 		repaired, end = at(r.faulty).Add(lasts), end.Add(lasts)
 	}
 	in.Until, in.Limit, in.Series = end.Add(afterRepair), end.Add(untilQuiet), p.stretch(r.series)
+	addFloors(in.Series)
 
 	return in, repaired
 }

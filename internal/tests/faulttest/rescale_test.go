@@ -27,8 +27,8 @@ const duration = `(?:[0-9]+(?:ms|[smhdwy]))+`
 
 var (
 	rule    = regexp.MustCompile(`(?m)^      - (?:alert|record): `)
-	trips   = regexp.MustCompile(`round_trip\w*_bucket`)
-	waiting = regexp.MustCompile(`(?m)^(\s+(?:for|keep_firing_for): )(` + duration + `)$`)
+	trips   = regexp.MustCompile(`round_trip\w*_(bucket|floor_seconds)`)
+	waiting = regexp.MustCompile(`(?m)^(\s+(?:for|keep_firing_for|interval): )(` + duration + `)$`)
 	ranges  = regexp.MustCompile(`\[(` + duration + `)(?::(` + duration + `)?)?\]`)
 	offset  = regexp.MustCompile(`(\boffset )(` + duration + `)`)
 )

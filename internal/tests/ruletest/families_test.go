@@ -110,6 +110,9 @@ func TestAlertFiresIfCollectorMetricsAreMissing(t *testing.T) {
 		add(collector+" native", collector, classicForm)
 		add(collector+" off", "another", strings.Join(names, "|"))
 		add(collector, collector, strings.Join(names, "|"))
+		if collector == "thresholds" { // Pages need its metric, so its absence is reported whatever the reason.
+			warned = append(warned, `cluster="thresholds off"`)
+		}
 		if !slices.Contains(mayBeEmpty, collector) {
 			warned = append(warned, fmt.Sprintf("cluster=%q", collector))
 		}

@@ -144,10 +144,6 @@ var flaws = []flaw{
 		"EtcdServerGRPCErrorBudgetBurn", "expr", `etcd_server:grpc_errors:rate5m / on (cluster, via) etcd_server:grpc_requests:rate5m > 0.05`,
 		"native_all_mixin.yml", "closed watches and leases, client errors, and one request in ten seconds are not failures of etcd",
 	},
-	{
-		"etcd_monitor:grpc_errors:rate5m", "expr", `sum by (cluster) (rate(etcd_monitor_member_grpc_requests_total{code=~"Unknown|FailedPrecondition|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"}[5m]))`,
-		"exporter_requests.yml", "errors that are not failures of etcd",
-	},
 	// Percentiles of the wrong metric, or with hardly any samples.
 	{
 		"EtcdServerGRPCRequestsSlow", "expr", `histogram_quantile(0.99, sum by (cluster, le, method) (label_replace(rate(grpc_server_handling_seconds_bucket{grpc_type="unary"}[5m]), "method", "$1", "grpc_method", "(.*)"))) > 0.15`,
@@ -166,7 +162,7 @@ var flaws = []flaw{
 		"native_all_mixin.yml", "syncs of 200 ms, 20 times the healthy value, warn; one sync per minute is too few for a percentile",
 	},
 	{
-		"etcd_monitor:wal_fsync_seconds:p99", "expr", `histogram_quantile(0.99, sum by (cluster, member, le) (rate(etcd_monitor_member_wal_fsync_duration_seconds_bucket[5m])))`,
+		"etcd_monitor:wal_fsync_seconds:p99_floor", "expr", `0.001 * 2 ^ (ceil(log2(etcd_monitor:wal_fsync_seconds:p99 / 0.001)) - 1)`,
 		"exporter_disk.yml", "WAL syncs that take longer than a heartbeat, or than half an election timeout",
 	},
 	// A rate presented as a count.

@@ -24,6 +24,8 @@ func (l targetLife) exporter(name string) string {
 func (l targetLife) probe(job, cluster string) string {
 	return fmt.Sprintf(`
       - {series: 'etcd_monitor_cluster_up{job=%[1]q,instance=%[2]q,cluster=%[2]q,team="db"}', values: '%[3]s'}
+      - {series: 'etcd_monitor_cluster_has_quorum{job=%[1]q,instance=%[2]q,cluster=%[2]q,team="db"}', values: '%[3]s'}
+      - {series: 'etcd_monitor_cluster_identity{job=%[1]q,instance=%[2]q,cluster=%[2]q,team="db",subject="name"}', values: '%[3]s'}
       - {series: 'up{job=%[1]q,instance=%[2]q}', values: '%[4]s'}`, job, cluster, l.metrics, l.up)
 }
 
@@ -82,7 +84,7 @@ func TestProbeTargetsPageOnceForEachExporter(t *testing.T) {
     input_series:%s
     promql_expr_test:%s%s
       - eval_time: 30m
-        expr: count(etcd_monitor:cluster_unseen or etcd_monitor:unobserved) or vector(0)
+        expr: count(group by (cluster) (etcd_monitor:cluster_unseen)) or vector(0)
         exp_samples: [{value: %d}]
 `, c.series, expectMonitorDown("critical", c.pages), expectMonitorDown("warning", c.warnings), c.unseen))
 		})

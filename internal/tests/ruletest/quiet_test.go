@@ -5,9 +5,11 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/golden"
 )
 
@@ -103,6 +105,10 @@ func calm() inputs {
 	}
 	s.set(same("0"), "cluster_split_brain", "reason", "leaders")
 	s.set(same("1"), "scrape_collector_success", "collector", "quorum")
+	s.set(same("1"), "cluster_identity", "subject", "name")
+	for _, limit := range config.Thresholds(nil).Effective(0, false) {
+		s.set(same(strconv.FormatFloat(limit.Value, 'f', -1, 64)), "threshold", "name", limit.Name)
+	}
 	for _, m := range members {
 		s.calmMember(m)
 	}
@@ -111,17 +117,17 @@ func calm() inputs {
 
 func (s inputs) calmMember(m string) {
 	for name, v := range map[string]string{
-		"up": "1", "partition_suspected": "0", "is_learner": "0", "defrag_inflight": "0", "downgrade_enabled": "0",
+		"up": "1", "down": "0", "partition_suspected": "0", "is_learner": "0", "defrag_inflight": "0", "downgrade_enabled": "0",
 		"proposals_pending": "0", "slow_watchers": "0", "open_fds": "60", "max_fds": "65536", "gomaxprocs": "2",
 		"resident_memory_bytes": "90000000", "watchers": "200", "db_size_bytes": "80000000", "db_in_use_bytes": "60000000",
-		"proposals_failed_total": "3", "slow_applies_total": "3",
+		"proposals_failed_total": "3", "slow_applies_total": "3", "request_errors_total": "3",
 	} {
 		s.set(same(v), "member_"+name, "member", m)
 	}
 	for name, v := range map[string]string{
 		"revision": "90000+750", "compact_revision": "85000+750", "proposals_committed": "90000+750",
 		"proposals_applied": "90000+750", "wal_fsync_duration_seconds_count": "90000+750", "cpu_seconds_total": "500+3",
-		"leases_granted_total": "1000+5", "leases_revoked_total": "900+5",
+		"leases_granted_total": "1000+5", "leases_revoked_total": "900+5", "requests_total": "90000+750",
 	} {
 		s.set(same(v), "member_"+name, "member", m)
 	}
@@ -130,8 +136,6 @@ func (s inputs) calmMember(m string) {
 	s.set(same("1"), "member_info", "member", m, "version", "3.6.16")
 	s.set(same("90000+750"), "member_wal_fsync_duration_seconds_bucket", "member", m, "le", "0.008")
 	s.set(same("90000+750"), "member_wal_fsync_duration_seconds_bucket", "member", m, "le", "+Inf")
-	s.set(same("90000+750"), "member_grpc_requests_total", "member", m, "service", "etcdserverpb.KV", "method", "Put", "code", "OK")
-	s.set(same("3"), "member_grpc_requests_total", "member", m, "service", "etcdserverpb.KV", "method", "Put", "code", "Unavailable")
 	for _, op := range reads {
 		s.probes(m, op, same("900+15"), same("900+15"), same("0"))
 	}
@@ -145,6 +149,11 @@ func (s inputs) probes(m, op, fast, answered, failed string) {
 		all = without(withTimeouts(expand(answered), expand(failed)), nil, false)
 	}
 	s.set(all, "probe_duration_seconds_bucket", "member", m, "op", op, "le", "+Inf")
+	slow := expand(answered)
+	for i, n := range expand(fast) {
+		slow[i] -= n
+	}
+	s.set(without(slow, nil, false), "probes_slow_total", "member", m, "op", op)
 	s.set(answered, "probes_answered_total", "member", m, "op", op)
 	s.set(failed, "probe_errors_total", "member", m, "op", op, "reason", "timeout")
 }

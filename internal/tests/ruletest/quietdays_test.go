@@ -24,6 +24,7 @@ var days = []day{
 // respond.
 func (s inputs) away(member string, from, length int, reason string) {
 	s.set(between(from, length, "1", "0"), "member_up", "member", member)
+	s.set(between(from, length, "0", "1"), "member_down", "member", member)
 	unreachable := fmt.Sprintf("_x%d 1x%d stale", from, length-1)
 	s.set(unreachable, "member_unreachable", "member", member, "endpoint", "http://"+member+":2379", "reason", reason)
 }
@@ -130,7 +131,7 @@ func freshStart(s inputs) {
 		for _, op := range reads {
 			s.probes(m, op, "_x8 0 5 10 25+15x149", "_x8 0+15x152", "_x8 0x152")
 		}
-		s.set("_x8 0 30 40x150", "member_grpc_requests_total", "member", m, "service", "etcdserverpb.KV", "method", "Put", "code", "Unavailable")
+		s.set("_x8 0 30 40x150", "member_request_errors_total", "member", m)
 	}
 }
 

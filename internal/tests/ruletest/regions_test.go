@@ -2,6 +2,7 @@ package ruletest
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -27,14 +28,16 @@ const latencyAlerts = `group by (cluster, kind) (ALERTS{type="high_latency"})`
 func TestExporterRulesAllowForDistantRegions(t *testing.T) {
 	suite.Rules(t)
 	t.Parallel()
-	roundTrips := durationsOf("etcd_monitor_member_peer_round_trip_duration_seconds", `,peer="b"`, peerBounds)
+	roundTrips := seriesWith(`etcd_monitor_member_peer_round_trip_p25_floor_seconds peer="b"`, "VALUEx8")
 	requests := seriesWith("etcd_monitor_member_slow_applies_total", "0+VALUEx8", `etcd_monitor_member_grpc_requests_total method="Range"`, "0+600x8")
 
 	var inputs strings.Builder
 	for _, c := range regionCases {
 		labels := fmt.Sprintf(`cluster=%q,member="a"`, c.name)
 		inputs.WriteString(exportedThresholds(t, labels, fmt.Sprint("max_latency_ms: ", c.maxLatency)))
-		inputs.WriteString(roundTrips(labels, c.roundTrip) + probeDurations(labels, 2*c.roundTrip) + requests(labels, c.slowRequests))
+		above, _ := slices.BinarySearch(peerBounds, c.roundTrip)
+		inputs.WriteString(probesOf(labels, 2*c.roundTrip, 2000*c.roundTrip > float64(c.maxLatency)))
+		inputs.WriteString(roundTrips(labels, peerBounds[above-1]) + requests(labels, c.slowRequests))
 	}
 
 	judge(t, rulesOf(t, exporterRules), "1m", inputs.String(), expectation("8m", latencyAlerts,

@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -47,8 +46,8 @@ type parsed struct {
 var parsedRules = cached(func(text string) (f parsed) {
 	var content struct {
 		Groups []struct {
-			Name  string
-			Rules []rule
+			Name, Interval string
+			Rules          []rule
 		}
 	}
 	d := yaml.NewDecoder(strings.NewReader(text))
@@ -383,39 +382,13 @@ func TestExporterRulesUseOnlyExistingMetrics(t *testing.T) {
 	}
 }
 
-var literal = regexp.MustCompile(`(?:\* |, )([0-9.]+)\)?$`)
-
-// The fallback values in the rules are the exporter's defaults.
-func TestFallbackThresholdsMatchExporterDefaults(t *testing.T) {
-	want := map[string]float64{}
-	for _, t := range config.Thresholds(nil).Effective(0, false) {
-		want[t.Name] = t.Value
-	}
-	found := 0
-	for _, r := range rulesOf(t, exporterRules) {
-		if r.Record != "etcd_monitor:threshold" {
-			continue
+// A limit that no rule reads would be accepted, and change nothing.
+func TestRulesReadEveryThreshold(t *testing.T) {
+	inExporter := []string{config.ThresholdKeysFallRatio, config.ThresholdKeysFallMin}
+	for _, limit := range config.Thresholds(nil).Effective(0, false) {
+		isRead := strings.Contains(read(t, exporterRules), `etcd_monitor:threshold{name="`+limit.Name+`"}`)
+		if !isRead && !slices.Contains(inExporter, limit.Name) {
+			t.Errorf("no rule reads the limit %s", limit.Name)
 		}
-		found++
-		name := r.Labels["name"]
-		if !strings.Contains(r.Expr, `etcd_monitor_threshold{name="`+name+`"}`) {
-			t.Errorf("the limit %s is read from a different one: %s", name, r.Expr)
-		}
-		m := literal.FindStringSubmatch(r.Expr)
-		def, ok := want[name]
-		switch {
-		case !ok && m != nil:
-			t.Errorf("%s falls back to %s and has no default", name, m[1])
-		case ok && m == nil:
-			t.Errorf("%s falls back to nothing: %s", name, r.Expr)
-		case ok:
-			if got, err := strconv.ParseFloat(m[1], 64); err != nil || got != def {
-				t.Errorf("%s falls back to %s, its default is %v", name, m[1], def)
-			}
-		}
-		delete(want, name)
-	}
-	if len(want) > 0 || found == 0 {
-		t.Errorf("no rule reads the limits %v", slices.Sorted(maps.Keys(want)))
 	}
 }

@@ -60,9 +60,19 @@ func durationsOf(name, own string, bounds []float64) measurement {
 	}
 }
 
+// probeDurations measures probes that take as long as the cluster's name says: beyond the limit, or within it.
 func probeDurations(labels string, took float64) string {
+	return probesOf(labels, took, strings.Contains(labels, "beyond"))
+}
+
+func probesOf(labels string, took float64, areSlow bool) string {
 	const op = `,op="read_linearizable"`
-	return durationsOf(probeHistogram, op, probeBounds)(labels, took) + input("etcd_monitor_probes_answered_total", labels+op, "0+120x8")
+	slow := "0x8"
+	if areSlow {
+		slow = "0+120x8"
+	}
+	return durationsOf(probeHistogram, op, probeBounds)(labels, took) +
+		input("etcd_monitor_probes_answered_total", labels+op, "0+120x8") + input("etcd_monitor_probes_slow_total", labels+op, slow)
 }
 
 var nativeRoundTrips = durationsOf("etcd_network_peer_round_trip_time_seconds", `,To="b"`, peerBounds)
@@ -105,8 +115,8 @@ func loadConfig(t *testing.T, text string) *config.File {
 func exportedThresholds(t *testing.T, labels, setting string) string {
 	t.Helper()
 	lines := []string{input("etcd_monitor_cluster_up", labels, "1x8")}
-	for name, value := range loadConfig(t, "monitoring: {thresholds: {"+setting+"}}").Clusters()[0].Thresholds {
-		lines = append(lines, input("etcd_monitor_threshold", fmt.Sprintf("%s,name=%q", labels, name), fmt.Sprintf("%.20fx8", value)))
+	for _, limit := range loadConfig(t, "monitoring: {thresholds: {"+setting+"}}").Clusters()[0].Thresholds.Effective(0, false) {
+		lines = append(lines, input("etcd_monitor_threshold", fmt.Sprintf("%s,name=%q", labels, limit.Name), fmt.Sprintf("%.20fx8", limit.Value)))
 	}
 	return strings.Join(lines, "")
 }
@@ -116,10 +126,12 @@ func exporterLimitCases() []limitCase {
 	const member = "etcd_monitor_member_"
 	milliseconds := []float64{0.5, 1, 2, 2.5, 5, 10, 20, 25, 50, 100, 200, 250, 500, 1000, 2000, 2500, 5000}
 	diskLimits := slices.Concat(diskBounds[:13], []float64{0.01, 0.3})
-	syncs := durationsOf(member+"wal_fsync_duration_seconds", "", diskBounds)
+	syncs := func(labels string, took float64) string {
+		return durationsOf(member+"wal_fsync_duration_seconds", "", diskBounds)(labels, took) +
+			seriesWith(member+"wal_fsync_p99_floor_seconds", "VALUEx8")(labels, took)
+	}
 	quota := seriesWith(member+"db_size_bytes", "VALUEx8", member+"db_quota_bytes", "1x8")
 	expiry := seriesWith("etcd_monitor_certificate_not_after_timestamp_seconds", "VALUEx8")
-	requests := member + `grpc_requests_total service="etcdserverpb.KV",method="Put",code=`
 
 	return []limitCase{
 		{setting: "max_latency_ms: %g", limits: milliseconds, unit: 0.001, measure: probeDurations, query: warningOf("EtcdProbeLatencyHigh")},
@@ -137,7 +149,7 @@ func exporterLimitCases() []limitCase {
 		},
 		{
 			setting: "backend_commit_p99_seconds: %gs", limits: diskLimits,
-			measure: durationsOf(member+"backend_commit_duration_seconds", "", diskBounds), query: warningOf("EtcdBackendCommitSlow"),
+			measure: seriesWith(member+"backend_commit_p99_floor_seconds", "VALUEx8"), query: warningOf("EtcdBackendCommitSlow"),
 		},
 		{
 			setting: "max_database_size_mb: %g", limits: []float64{500, 16384}, unit: 1 << 20,
@@ -160,7 +172,7 @@ func exporterLimitCases() []limitCase {
 		},
 		{
 			setting: "max_error_rate: %g", limits: []float64{0.01, 0.08}, unit: 1000, query: warningOf("EtcdGRPCErrorBudgetBurn"),
-			measure: seriesWith(requests+`"Unavailable"`, "0+VALUEx8", requests+`"OK"`, "0+1000x8"),
+			measure: seriesWith(member+"request_errors_total", "0+VALUEx8", member+"requests_total", "0+1000x8"),
 		},
 		{
 			setting: "max_pending_proposals: %g", limits: []float64{10, 500},

@@ -26,6 +26,7 @@ func TestProbeTimeoutsCountOnce(t *testing.T) {
 		text += nextTest + " " + name + "\n    interval: 1m\n    input_series:\n" + histogram +
 			input("etcd_monitor_cluster_up", `cluster="prod"`, "1x10") +
 			input("etcd_monitor_probes_answered_total", probe, "0+98x10") +
+			input("etcd_monitor_probes_slow_total", probe, "0+1x10") +
 			input("etcd_monitor_probe_errors_total", probe+`,reason="timeout"`, "0+2x10") +
 			"    promql_expr_test:\n" + expectation("10m", "absent(etcd_monitor:probe_latency_seconds:p99 > 4)") +
 			expectation("10m", "absent(0.0299 < etcd_monitor:probes_bad:ratio5m < 0.0301)")

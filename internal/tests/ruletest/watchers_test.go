@@ -81,7 +81,7 @@ var watcherHistories = []watcherHistory{
 
 func (h watcherHistory) inputs(random *rand.Rand, metric string) string {
 	var lines strings.Builder
-	lines.WriteString(input("etcd_monitor_cluster_up", fmt.Sprintf("cluster=%q", h.name), fmt.Sprint("1x", watchedDays*scrapesDaily)))
+	lines.WriteString(input("etcd_monitor_threshold", fmt.Sprintf(`cluster=%q,name="watchers"`, h.name), fmt.Sprint("10000x", watchedDays*scrapesDaily)))
 
 	for member, count := range h.members {
 		var values []string

@@ -75,7 +75,7 @@ internal/base/promql/scope.go knows the added matchers by their form.
 
 {{- /* These series are about an exporter, and have no cluster. */}}
 {{- $scraped := `^(up|etcd_monitor_(build_info|config_\w+|storage_\w+))$` }}
-{{- $recorded := list "etcd_monitor:exporter_audience" "etcd_monitor:exporter_replaced" }}
+{{- $recorded := list "etcd_monitor:exporter_audience" "etcd_monitor:exporter_seen" }}
 
 {{- /* A token is a comment, a string, a list of labels, the start of a call, a word with its matchers, or what lies between. */}}
 {{- $string := `"(\\.|[^"\\])*"|'(\\.|[^'\\])*'` }}
