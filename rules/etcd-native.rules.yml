@@ -185,8 +185,8 @@ groups:
               label_replace(last_over_time(etcd_server:target[1h]), "host", "$1", "instance", "(.*?)(:[0-9]+)?")
               and on (via, host, server_id) label_replace(etcd_server_id, "host", "$1", "instance", "(.*?)(:[0-9]+)?")
             , "was", "", "job"), "job", "", "cluster", ".+")
-            # An exporter dropped the cluster at about the same time.
-            or ((last_over_time(etcd_server:member[15m]) or etcd_server:partly_unseen) and on (cluster) etcd_monitor:cluster_removed)
+            # An exporter dropped the cluster at about the same time. The offset selects a later rule's previous result.
+            or ((last_over_time(etcd_server:member[15m]) or etcd_server:partly_unseen offset 1ms) and on (cluster) etcd_monitor:cluster_removed)
             # The result is kept for the hour in which the targets would count as missing.
             or (etcd_server:cluster_retired and on (cluster, job, via) last_over_time(etcd_server:member[1h]))
           )
@@ -1503,10 +1503,13 @@ groups:
       # Since etcd 3.6, etcd_debugging_server_alarms goes up each time an alarm is
       # raised, once for every write in flight, but down by only one when it is
       # disarmed. So it stays above 0 until the member restarts, and then it is gone
-      # even if the alarm is still active. To tell whether an alarm is over, this
-      # records the number of puts at the time the count last rose, or at the last
-      # restart. The first rise is missed if Prometheus stores its scrape between the
-      # evaluations of this rule and the next.
+      # even if the alarm is still active.
+      - record: etcd_server:alarms
+        expr: sum by (cluster, job, instance) (etcd_debugging_server_alarms)
+
+      # To tell whether an alarm is over, this records the number of puts at the time the count
+      # last rose, or at the last restart. The offset selects the count of the previous evaluation.
+      # That count is recorded first, so that a scrape between the two rules cannot hide a rise.
       - record: etcd_server:puts_at_alarm
         expr: |-
           (
@@ -1517,7 +1520,7 @@ groups:
                 sum by (cluster, job, instance) (etcd_debugging_server_alarms)
                 unless on (cluster, job, instance)
                   sum by (cluster, job, instance) (etcd_debugging_server_alarms)
-                  <= max by (cluster, job, instance) (last_over_time(etcd_server:alarms[1h]))
+                  <= max by (cluster, job, instance) (last_over_time(etcd_server:alarms[1h] offset 1ms))
               )
             )
             # A restart has reset the number of puts.
@@ -1528,8 +1531,6 @@ groups:
             or max by (cluster, job, instance) (etcd_mvcc_put_total)
           )
           and on (cluster, job, instance) sum by (cluster, job, instance) (etcd_debugging_server_alarms) > 0
-      - record: etcd_server:alarms
-        expr: sum by (cluster, job, instance) (etcd_debugging_server_alarms)
 
       # Within one process, the alarm count falls only when the alarm is disarmed, and rises again if
       # the alarm is raised again. This records the count that remains after a fall.

@@ -125,8 +125,8 @@ groups:
               label_replace(last_over_time(etcd_server:target[1h]), "host", "$1", "instance", "(.*?)(:[0-9]+)?")
               and on (via, host, server_id) label_replace(etcd_server_id, "host", "$1", "instance", "(.*?)(:[0-9]+)?")
             , "was", "", "job"), "job", "", "cluster", ".+")
-            # An exporter dropped the cluster at about the same time.
-            or ((last_over_time(etcd_server:member[15m]) or etcd_server:partly_unseen) and on (cluster) etcd_monitor:cluster_removed)
+            # An exporter dropped the cluster at about the same time. The offset selects a later rule's previous result.
+            or ((last_over_time(etcd_server:member[15m]) or etcd_server:partly_unseen offset 1ms) and on (cluster) etcd_monitor:cluster_removed)
             # The result is kept for the hour in which the targets would count as missing.
             or (etcd_server:cluster_retired and on (cluster, job, via) last_over_time(etcd_server:member[1h]))
           )

@@ -104,10 +104,10 @@ tests:
       - {eval_time: 80m, expr: 'count by (cluster) (ALERTS{alertname="EtcdServerAlarmActive",alertstate="firing"})', exp_samples: []}
       - {eval_time: 110m, expr: 'count by (cluster) (ALERTS{alertname="EtcdServerAlarmActive",alertstate="firing"})', exp_samples: [{labels: '{cluster="90m"}', value: 1}]}
 
-  - name: an alarm ends even if its first scrape was stored between the two recording rules
+  - name: an alarm ends even if its first rise was missed
     interval: 30s
     input_series:
-      # At 4m30s, only the second rule has seen the alarm. It is disarmed at 10m, and a put follows.
+      # At 4m30s, only the count was recorded, as when Prometheus stops between two rules. It is disarmed at 10m, and a put follows.
       - {series: 'etcd_server:alarms{cluster="late",instance="1",job="etcd"}', values: '_x9 3'}
       - {series: 'etcd_debugging_server_alarms{cluster="late",instance="1",job="etcd",alarm_type="NOSPACE",server_id="aa"}', values: '_x10 3x9 2x40'}
       - {series: 'etcd_mvcc_put_total{cluster="late",instance="1",job="etcd"}', values: '0+5x10 50x10 51x40'}
