@@ -135,12 +135,18 @@ groups:
 
       # A defragmentation copies the data that is in use, and must leave room for two WAL files. Nothing says
       # which member runs on which host, so the cluster's largest database counts. `for` outlasts a
-      # defragmentation, whose own copy takes up the space.
+      # defragmentation, whose own copy takes up the space. The data in use grows back after each compaction, so
+      # the alert ends only when there is room for its recent peak, or when a file has shrunk.
       - alert: EtcdDataVolumeNoRoomToDefragment
         expr: >-
           etcd_monitor:volume_avail_bytes < on (cluster) group_left () max by (cluster) (
             last_over_time(etcd_monitor_member_db_in_use_bytes[5m]) or last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[5m])
           ) + 2 * 64e6
+          or etcd_monitor:volume_avail_bytes < on (cluster) group_left () max by (cluster) (
+            max_over_time(etcd_monitor_member_db_in_use_bytes[2h]) or max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[2h])
+          ) + 2 * 64e6
+          and on (instance, mountpoint) ALERTS{alertname="EtcdDataVolumeNoRoomToDefragment",alertstate="firing"}
+          unless on (cluster) (resets(etcd_monitor_member_db_size_bytes[10m]) > 0 or resets(etcd_mvcc_db_total_size_in_bytes[10m]) > 0)
         for: 15m
         labels: {severity: warning, origin: exporter, kind: data_volume_no_room_to_defragment, type: disk_usage}
         annotations:

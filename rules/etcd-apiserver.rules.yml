@@ -215,7 +215,8 @@ groups:
       # The value is the time that is left. Slow growth counts if it reaches the quota within a
       # day, fast growth within three hours. Two ranges in a row must show it, so that a single
       # step, such as an installation, is not taken for a trend.
-      # If the file has shrunk, the slow trend predates a repair and is ignored.
+      # If the file has shrunk, the slow trend predates a repair and is ignored. A file grows only just before
+      # each compaction, which makes the trend waver, so a firing alert looks two days ahead.
       - alert: EtcdAPIServerDatabaseFillingUp
         expr: >-
           max by (cluster, storage) (label_replace(label_join(
@@ -229,6 +230,11 @@ groups:
             ) > 0
             and etcd_apiserver:db_size_bytes / on (cluster, job) group_left etcd_apiserver:quota_bytes > 0.3
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+          or max by (cluster, storage) (label_replace(label_join(
+            0 < (etcd_apiserver:quota_bytes - on (cluster, job) group_right etcd_apiserver:db_size_bytes) / (deriv(etcd_apiserver:db_size_bytes[2h]) > 0) < 48 * 3600
+            and etcd_apiserver:db_size_bytes >= 0.9 * max_over_time(etcd_apiserver:db_size_bytes[2h])
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+          and on (cluster, storage) ALERTS{alertname="EtcdAPIServerDatabaseFillingUp",alertstate="firing"}
         for: 10m
         labels: {severity: warning, origin: apiserver, kind: apiserver_database_filling_up, type: disk_usage}
         annotations:

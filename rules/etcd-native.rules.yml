@@ -1479,14 +1479,28 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # The minimum applies to the space that a defragmentation would free: small
+      # The free space of a fragmented file. The minimum applies to that space: small
       # databases do not matter, and a large file may be nearly empty.
+      - record: etcd_server:db_fragmented_bytes
+        expr: >-
+          max by (cluster, job, via, instance, pod, member) (
+            (last_over_time(etcd_mvcc_db_total_size_in_bytes[5m]) - last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[5m]) > 200 * 1024 * 1024)
+            > last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[5m])
+          )
+
+      # The free space comes back with each compaction, so the alert ends only when the file shrinks,
+      # or has not been fragmented for a day.
       - alert: EtcdServerDatabaseFragmented
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
-            (last_over_time(etcd_mvcc_db_total_size_in_bytes[5m]) - last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[5m]) > 200 * 1024 * 1024)
-            and 1 - last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[5m]) / last_over_time(etcd_mvcc_db_total_size_in_bytes[5m]) > 0.5
+            etcd_server:db_fragmented_bytes
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+          or max by (cluster, via, instance, pod, member) (label_replace(label_join(
+            last_over_time(etcd_mvcc_db_total_size_in_bytes[5m]) - last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[5m])
+            and on (cluster, job, instance) last_over_time(etcd_server:db_fragmented_bytes[1d])
+            unless resets(etcd_mvcc_db_total_size_in_bytes[10m]) > 0
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+          and on (cluster, via, instance, pod, member) ALERTS{alertname="EtcdServerDatabaseFragmented",alertstate="firing"}
         for: 30m
         labels: {severity: info, origin: native, kind: database_fragmented, type: disk_usage}
         annotations:
@@ -1597,7 +1611,8 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # Every member applies every put, so all of them have the same keys.
+      # Every member applies every put, so all of them have the same keys. Deleted keys count until
+      # they are compacted, so keep_firing_for bridges the dip after an hourly compaction.
       - alert: EtcdServerKeysGrowth
         expr: >-
           max by (cluster, via) (label_replace(label_join(
@@ -1605,6 +1620,7 @@ groups:
             and last_over_time(etcd_debugging_mvcc_keys_total[5m]) > 2 * last_over_time(etcd_debugging_mvcc_keys_total[3m] offset 1d)
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
         for: 30m
+        keep_firing_for: 1h
         labels: {severity: info, origin: native, kind: keys_growth, type: disk_usage}
         annotations:
           summary: 'The number of keys in etcd cluster {{ $labels.cluster }} has doubled within a day.'

@@ -128,6 +128,19 @@ tests:
           - {value: 1, labels: 'ALERTS{alertname="EtcdAPIServerDatabaseFillingUp",alertstate="firing",cluster="prod",storage="etcd-0",severity="warning",origin="apiserver",kind="apiserver_database_filling_up",type="disk_usage"}'}
       - {eval_time: 5h, expr: 'count_over_time(ALERTS{alertname="EtcdAPIServerDatabaseFillingUp",alertstate="firing",cluster=~"slower|step"}[5h])', exp_samples: []}
 
+  - name: a file that grows only just before each hourly compaction warns once, until it stops growing or shrinks
+    interval: 5m
+    input_series:
+      - {series: 'etcd_apiserver:configured_quota_bytes{set_by="test"}', values: '1000x200'}
+      - {series: 'apiserver_storage_size_bytes{cluster="stops",storage_cluster_id="etcd-0",instance="a:443",job="apiserver"}', values: '700x9 703 707 710x9 713 717 720x9 723 727 730x9 733 737 740x9 743 747 750x9 753 757 760x9 763 767 770x9 773 777 780x9 783 787 790x9 793 797 800x9 803 807 810x9 813 817 820x9 823 827 830x40'}
+      - {series: 'apiserver_storage_size_bytes{cluster="shrinks",storage_cluster_id="etcd-0",instance="a:443",job="apiserver"}', values: '700x9 703 707 710x9 713 717 720x9 723 727 730x9 733 737 740x9 743 747 750x9 753 757 760x9 763 767 770x9 773 777 780x9 783 787 790x9 793 797 800x9 803 807 810x9 813 817 820x9 823 827 400x40'}
+    promql_expr_test:
+      - eval_time: 775m
+        expr: sum by (cluster) (count_over_time((ALERTS{alertname="EtcdAPIServerDatabaseFillingUp",alertstate="firing"} unless ALERTS{alertname="EtcdAPIServerDatabaseFillingUp",alertstate="firing"} offset 5m)[13h:5m]))
+        exp_samples: [{value: 1, labels: '{cluster="stops"}'}, {value: 1, labels: '{cluster="shrinks"}'}]
+      - {eval_time: 790m, expr: 'count by (cluster) (ALERTS{alertname="EtcdAPIServerDatabaseFillingUp",alertstate="firing"})', exp_samples: [{value: 1, labels: '{cluster="stops"}'}]}
+      - {eval_time: 15h, expr: 'ALERTS{alertname="EtcdAPIServerDatabaseFillingUp",alertstate="firing"}', exp_samples: []}
+
   - name: a large resource
     interval: 1m
     input_series:

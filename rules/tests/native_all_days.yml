@@ -45,6 +45,16 @@ tests:
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerKeysGrowth.md
               dashboard_url: /d/etcd-monitor-native?var-cluster=prod
 
+  - name: deleted keys count until they are compacted, which does not end the alert on their number
+    interval: 5m
+    input_series:
+      - {series: 'etcd_debugging_mvcc_keys_total{cluster="hourly",instance="1",job="etcd"}', values: '30000x299 90000+5000x11 90000+5000x11 90000+5000x11 30000x20'}
+    promql_expr_test:
+      - eval_time: 28h
+        expr: group by (cluster) (count_over_time(ALERTS{alertname="EtcdServerKeysGrowth",alertstate="firing"}[2h1m]) == 25)
+        exp_samples: [{value: 1, labels: '{cluster="hourly"}'}]
+      - {eval_time: 29h, expr: 'ALERTS{alertname="EtcdServerKeysGrowth",alertstate="firing"}', exp_samples: []}
+
   - name: the number of keys is kept after a failed scrape, but not for five minutes
     interval: 1m
     input_series:

@@ -45,3 +45,29 @@ tests:
         expr: ALERTS{alertname="EtcdDataVolumeNoRoomToDefragment",alertstate="firing",severity="warning"}
         exp_samples:
           - {value: 1, labels: 'ALERTS{alertname="EtcdDataVolumeNoRoomToDefragment",alertstate="firing",cluster="default",instance="db1",mountpoint="/data",severity="warning",origin="exporter",kind="data_volume_no_room_to_defragment",type="disk_usage"}'}
+
+  - name: the alert lasts through compactions, until there is room for the peak or the file has shrunk
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor_member_db_in_use_bytes{cluster="default",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1e9+2e7x59 1e9+2e7x59 1e9x30'}
+      - {series: 'etcd_monitor_member_db_size_bytes{cluster="default",member="m1",instance="a:8080",job="etcd-monitor"}', values: '22e8x129 1e9x20'}
+      - {series: 'node_filesystem_avail_bytes{instance="tight",job="node",mountpoint="/data"}', values: '16e8x150'}
+      - {series: 'node_filesystem_avail_bytes{instance="enlarged",job="node",mountpoint="/data"}', values: '16e8x64 24e8x90'}
+    promql_expr_test:
+      - &firing
+        eval_time: 64m
+        expr: group by (instance) (ALERTS{alertname="EtcdDataVolumeNoRoomToDefragment",alertstate="firing"})
+        exp_samples: [{value: 1, labels: '{instance="tight"}'}, {value: 1, labels: '{instance="enlarged"}'}]
+      - {<<: *firing, eval_time: 65m, exp_samples: [{value: 1, labels: '{instance="tight"}'}]}
+      - {<<: *firing, eval_time: 129m, exp_samples: [{value: 1, labels: '{instance="tight"}'}]}
+      - {<<: *firing, eval_time: 130m, exp_samples: []}
+
+  - name: the same holds for etcd's own metrics
+    interval: 1m
+    input_series:
+      - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{cluster="default",instance="db1:2379",job="etcd"}', values: '2e9x19 1e9x20'}
+      - {series: 'etcd_mvcc_db_total_size_in_bytes{cluster="default",instance="db1:2379",job="etcd"}', values: '2e9x29 1e9x10'}
+      - {series: 'node_filesystem_avail_bytes{instance="db1",job="node",mountpoint="/data"}', values: '16e8x40'}
+    promql_expr_test:
+      - {eval_time: 29m, expr: 'count(ALERTS{alertname="EtcdDataVolumeNoRoomToDefragment",alertstate="firing"})', exp_samples: [{value: 1}]}
+      - {eval_time: 30m, expr: 'ALERTS{alertname="EtcdDataVolumeNoRoomToDefragment",alertstate="firing"}', exp_samples: []}

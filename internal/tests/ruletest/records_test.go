@@ -39,7 +39,7 @@ var ofRareFaults = strings.Fields(`etcd_server:cluster_retired etcd_server:rival
 	etcd_server:grpc_errors:slow_burn etcd_server:wal_fsync_stuck etcd_server:target_removed
 	etcd_server:name_shared etcd_server:namesake_peer etcd_server:peers_have_leader etcd_server:namesake_leaderless
 	etcd_server:namesake_unreachable etcd_server:requests_unseen etcd_server:restarts:count2h
-	etcd_server:db_growth_paused etcd_server:db_growth_undone etcd_server:no_targets
+	etcd_server:db_growth_paused etcd_server:db_growth_undone etcd_server:db_fragmented_bytes etcd_server:no_targets
 	etcd_server:cluster_watchers:delta1d etcd_server:cluster_watchers:delta3d etcd_server:watchers_growing etcd_server:watchers_settled`)
 
 // An invented cluster would hide the external label of that name, and the series of two sites would
