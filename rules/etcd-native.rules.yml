@@ -540,12 +540,10 @@ groups:
           max by (cluster, job, via, server_id) (label_replace(label_join(
             topk by (cluster, job, instance) (1, last_over_time(etcd_server_id[1h]))
             * on (cluster, job, instance) group_left () max by (cluster, job, instance) (
-              
-            last_over_time(etcd_server_leader_changes_seen_total[1h]) - min_over_time(etcd_server_leader_changes_seen_total[1h])
-            or label_replace(
-              changes(etcd_server_leader_changes_seen_total[1h]) - 2 * resets(etcd_server_leader_changes_seen_total[1h])
-            , "across", "restarts", "", "")
-          
+              last_over_time(etcd_server_leader_changes_seen_total[1h]) - min_over_time(etcd_server_leader_changes_seen_total[1h])
+              or label_replace(
+                changes(etcd_server_leader_changes_seen_total[1h]) - 2 * resets(etcd_server_leader_changes_seen_total[1h])
+              , "across", "restarts", "", "")
             )
           , "was", "", "job"), "job", "", "cluster", ".+"))
 
@@ -1020,14 +1018,14 @@ groups:
     rules:
       # Unary requests of clients. Streams are left out, because a watch that its client
       # closes counts as an error. etcd exports every code for every method, some 700 series
-      # that are nearly all 0, so only this rule reads all of them, and it keeps the failures that
-      # occur.
+      # that are nearly all 0, so only this rule reads all of them, and it keeps those that
+      # rise. It skips two codes that etcd never returns. An idle member still has the series of KV.
       - record: etcd_server:grpc_responses:rate5m
         expr: >-
-          sum by (cluster, job, via, method, grpc_code) (label_replace(label_replace(label_join(
+          sum by (cluster, job, via, instance, method, grpc_code) (label_replace(label_replace(label_join(
             max by (cluster, job, via, instance, grpc_service, grpc_method, grpc_code) (
-              rate(grpc_server_handled_total{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code="OK"}[5m])
-              or rate(grpc_server_handled_total{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code!="OK"}[5m]) > 0
+              rate(grpc_server_handled_total{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code!~"Aborted|AlreadyExists"}[5m]) > 0
+              or rate(grpc_server_handled_total{grpc_service="etcdserverpb.KV", grpc_type="unary", grpc_code="OK"}[5m])
             )
           , "was", "", "job"), "job", "", "cluster", ".+"), "method", "$1", "grpc_method", "(.*)"))
 
@@ -1143,16 +1141,24 @@ groups:
           , "was", "", "job"), "job", "", "cluster", ".+"))
 
       # Whether requests failed at half that rate or more in the last two minutes, 1 or 0. That is unknown
-      # if a member that had failures can no longer be scraped.
+      # if a member that had failures can no longer be scraped. Administrative methods have most of the
+      # series and hardly any requests, so their recorded rate stands in.
       - record: etcd_server:grpc_errors:ongoing
         expr: >-
-          sum by (cluster, job, via) (label_replace(label_join(
-            rate(grpc_server_handled_total{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss"}[2m])
-          , "was", "", "job"), "job", "", "cluster", ".+")) > bool on (cluster, job, via) 0.0072 * etcd_server:grpc_requests:rate5m
-          unless on (cluster, job, via) label_replace(label_join(
-            rate(grpc_server_handled_total{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss"}[5m]) > 0
-            unless on (cluster, job, instance) grpc_server_handled_total{grpc_type="unary", grpc_code="OK"}
-          , "was", "", "job"), "job", "", "cluster", ".+")
+          sum by (cluster, job, via) (
+            label_replace(label_join(
+              rate(grpc_server_handled_total{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss",
+                grpc_method=~"Range|Put|DeleteRange|Txn|Compact|Lease.*|Authenticate|MemberList|Status|Alarm"}[2m])
+            , "was", "", "job"), "job", "", "cluster", ".+")
+            or on (method) etcd_server:grpc_responses:rate5m{grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss",
+              method!~"Range|Put|DeleteRange|Txn|Compact|Lease.*|Authenticate|MemberList|Status|Alarm"}
+          ) > bool on (cluster, job, via) 0.0072 * etcd_server:grpc_requests:rate5m
+          unless on (cluster, job, via) (
+            etcd_server:grpc_responses:rate5m{grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss"}
+            unless on (cluster, job, via, instance) label_replace(label_join(
+              grpc_server_handled_total{grpc_service="etcdserverpb.KV", grpc_type="unary", grpc_code="OK"}
+            , "was", "", "job"), "job", "", "cluster", ".+")
+          )
 
       # Tested in rules/tests/native_requests.yml.
       - alert: EtcdServerGRPCErrorBudgetBurn
@@ -1641,8 +1647,7 @@ groups:
           max by (cluster, via) (label_replace(label_join(
             (
               last_over_time(etcd_debugging_lease_granted_total[3m]) - last_over_time(etcd_debugging_lease_revoked_total[3m])
-              > increase(etcd_debugging_lease_granted_total[1d]) - increase(etcd_debugging_lease_revoked_total[1d])
-              or increase(etcd_debugging_lease_granted_total[1d]) - increase(etcd_debugging_lease_revoked_total[1d])
+              or label_replace(increase(etcd_debugging_lease_granted_total[1d]) - increase(etcd_debugging_lease_revoked_total[1d]), "across", "restarts", "", "")
             ) > 100000
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
         for: 15m
@@ -1678,7 +1683,7 @@ groups:
   - name: etcd-native-growth
     rules:
       # The file, and the part of it in use, as fractions of the quota.
-      # etcd-monitor.rules.yml has the same records as this group, and explains them.
+      # etcd-monitor.rules.yml makes the same forecasts as this group, and explains them.
       - record: etcd_server:db_file_ratio
         expr: >-
           max by (cluster, job, via, instance, pod, member) (label_replace(label_join(
@@ -1696,6 +1701,16 @@ groups:
 
       - record: etcd_server:db_data_burst_ratio
         expr: etcd_server:db_data_ratio - min_over_time(etcd_server:db_data_ratio[8m])
+
+      # Each of these long ranges is needed more than once.
+      - record: etcd_server:db_data_burst_ratio:max2h
+        expr: max_over_time(etcd_server:db_data_burst_ratio[2h])
+      - record: etcd_server:db_data_ratio:max2h
+        expr: max_over_time(etcd_server:db_data_ratio[2h])
+      - record: etcd_server:db_data_ratio:min2h
+        expr: min_over_time(etcd_server:db_data_ratio[2h])
+      - record: etcd_server:db_data_ratio:min6h
+        expr: min_over_time(etcd_server:db_data_ratio[6h])
 
       # Tested in rules/tests/native_growth.yml and native_growth_loads.yml.
       - record: etcd_server:db_overflow_ratio
@@ -1760,10 +1775,10 @@ groups:
                 or (
                   min_over_time(etcd_server:db_overflow_ratio[30m1s]) > 0
                   # Slow growth is ignored if one burst explains it.
-                  unless max_over_time(etcd_server:db_data_burst_ratio[2h])
-                    > 0.9 * (max_over_time(etcd_server:db_data_ratio[2h]) - min_over_time(etcd_server:db_data_ratio[6h]))
+                  unless etcd_server:db_data_burst_ratio:max2h
+                    > 0.9 * (etcd_server:db_data_ratio:max2h - etcd_server:db_data_ratio:min6h)
                   # Below half the quota, it is ignored after any large burst.
-                  unless (max_over_time(etcd_server:db_data_burst_ratio[2h]) > 0.03 and etcd_server:db_data_ratio < 0.5)
+                  unless (etcd_server:db_data_burst_ratio:max2h > 0.03 and etcd_server:db_data_ratio < 0.5)
                 )
               )
               # It does not begin if the file is already full.
@@ -1775,19 +1790,19 @@ groups:
 
       - record: etcd_server:db_growth_paused
         expr: >-
-          max_over_time(etcd_server:db_data_burst_ratio[5m]) < max_over_time(etcd_server:db_data_burst_ratio[2h]) / 5
+          max_over_time(etcd_server:db_data_burst_ratio[5m]) < etcd_server:db_data_burst_ratio:max2h / 5
           and etcd_server:db_file_burst_ratio == 0
 
       # Tested in rules/tests/native_growth_filling.yml.
       - record: etcd_server:db_growth_undone
         expr: |-
           etcd_server:db_growth_paused
-          and etcd_server:db_data_ratio < 0.9 * max_over_time(etcd_server:db_data_ratio[2h])
-          and etcd_server:db_data_ratio < (min_over_time(etcd_server:db_data_ratio[2h]) + etcd_server:db_file_ratio) / 2
+          and etcd_server:db_data_ratio < 0.9 * etcd_server:db_data_ratio:max2h
+          and etcd_server:db_data_ratio < (etcd_server:db_data_ratio:min2h + etcd_server:db_file_ratio) / 2
           # The quota applies to the file.
           and etcd_server:db_file_ratio <= 0.95
           # Regular batches have been leaving more and more data behind.
-          unless min_over_time(etcd_server:db_data_ratio[2h]) - min_over_time(etcd_server:db_data_ratio[6h]) > (1 - etcd_server:db_data_ratio) / 48
+          unless etcd_server:db_data_ratio:min2h - etcd_server:db_data_ratio:min6h > (1 - etcd_server:db_data_ratio) / 48
 
       # Tested in rules/tests/native_growth.yml and native_growth_filling.yml.
       - alert: EtcdServerDatabaseFillingUp
@@ -2054,6 +2069,12 @@ groups:
             and on (cluster, job, instance) etcd_server_id
           , "was", "", "job"), "job", "", "cluster", ".+"))
 
+      # The last known values before a possible loss. They are recorded because such long ranges are expensive.
+      - record: etcd_server:keys_before
+        expr: last_over_time(etcd_server:keys[12h] offset 5m)
+      - record: etcd_server:revision_before
+        expr: last_over_time(etcd_server:revision[12h] offset 3m)
+
       # Keys were deleted, or the cluster has come back without them under a new ID.
       - record: etcd_server:keys_fell
         expr: >-
@@ -2066,17 +2087,17 @@ groups:
                 and on (cluster, job, instance) etcd_server_id
               )
               or (
-                last_over_time(etcd_server:keys[12h] offset 5m) - etcd_server:keys
+                etcd_server:keys_before - etcd_server:keys
                 and on (cluster, job, via) (
                   etcd_server:leader
                   unless on (cluster, job, via, server_id) last_over_time(etcd_server:leader[12h] offset 5m)
-                  unless on (cluster, job, via, server_id) last_over_time(etcd_server:revision[12h] offset 5m)
+                  unless on (cluster, job, via, server_id) etcd_server:revision_before
                 )
               )
             ) >= 100
             and on (cluster, job, via, instance) (
               (min_over_time(etcd_debugging_mvcc_keys_total[65m] offset 5m) - etcd_debugging_mvcc_keys_total) / min_over_time(etcd_debugging_mvcc_keys_total[65m] offset 5m)
-              or (last_over_time(etcd_server:keys[12h] offset 5m) - etcd_server:keys) / last_over_time(etcd_server:keys[12h] offset 5m)
+              or (etcd_server:keys_before - etcd_server:keys) / etcd_server:keys_before
             ) >= 0.1
           , "was", "", "job"), "job", "", "cluster", ".+"))
 
@@ -2103,7 +2124,7 @@ groups:
       - record: etcd_server:revision_fell
         expr: >-
           group by (cluster, job, via) (
-            etcd_server:revision < last_over_time(etcd_server:revision[12h] offset 3m)
+            etcd_server:revision < etcd_server:revision_before
             and on (cluster, job, via, server_id) etcd_server:leader
           )
 

@@ -11,12 +11,10 @@ groups:
           max by (cluster, job, via, server_id) (label_replace(label_join(
             topk by (cluster, job, instance) (1, last_over_time(etcd_server_id[1h]))
             * on (cluster, job, instance) group_left () max by (cluster, job, instance) (
-              
-            last_over_time(etcd_server_leader_changes_seen_total[1h]) - min_over_time(etcd_server_leader_changes_seen_total[1h])
-            or label_replace(
-              changes(etcd_server_leader_changes_seen_total[1h]) - 2 * resets(etcd_server_leader_changes_seen_total[1h])
-            , "across", "restarts", "", "")
-          
+              last_over_time(etcd_server_leader_changes_seen_total[1h]) - min_over_time(etcd_server_leader_changes_seen_total[1h])
+              or label_replace(
+                changes(etcd_server_leader_changes_seen_total[1h]) - 2 * resets(etcd_server_leader_changes_seen_total[1h])
+              , "across", "restarts", "", "")
             )
           , "was", "", "job"), "job", "", "cluster", ".+"))
 

@@ -3,7 +3,7 @@ groups:
   - name: etcd-native-growth
     rules:
       # The file, and the part of it in use, as fractions of the quota.
-      # etcd-monitor.rules.yml has the same records as this group, and explains them.
+      # etcd-monitor.rules.yml makes the same forecasts as this group, and explains them.
       - record: etcd_server:db_file_ratio
         expr: >-
           max by (cluster, job, via, instance, pod, member) (label_replace(label_join(
@@ -21,6 +21,16 @@ groups:
 
       - record: etcd_server:db_data_burst_ratio
         expr: etcd_server:db_data_ratio - min_over_time(etcd_server:db_data_ratio[8m])
+
+      # Each of these long ranges is needed more than once.
+      - record: etcd_server:db_data_burst_ratio:max2h
+        expr: max_over_time(etcd_server:db_data_burst_ratio[2h])
+      - record: etcd_server:db_data_ratio:max2h
+        expr: max_over_time(etcd_server:db_data_ratio[2h])
+      - record: etcd_server:db_data_ratio:min2h
+        expr: min_over_time(etcd_server:db_data_ratio[2h])
+      - record: etcd_server:db_data_ratio:min6h
+        expr: min_over_time(etcd_server:db_data_ratio[6h])
 
       # Tested in rules/tests/native_growth.yml and native_growth_loads.yml.
       - record: etcd_server:db_overflow_ratio
@@ -85,10 +95,10 @@ groups:
                 or (
                   min_over_time(etcd_server:db_overflow_ratio[30m1s]) > 0
                   # Slow growth is ignored if one burst explains it.
-                  unless max_over_time(etcd_server:db_data_burst_ratio[2h])
-                    > 0.9 * (max_over_time(etcd_server:db_data_ratio[2h]) - min_over_time(etcd_server:db_data_ratio[6h]))
+                  unless etcd_server:db_data_burst_ratio:max2h
+                    > 0.9 * (etcd_server:db_data_ratio:max2h - etcd_server:db_data_ratio:min6h)
                   # Below half the quota, it is ignored after any large burst.
-                  unless (max_over_time(etcd_server:db_data_burst_ratio[2h]) > 0.03 and etcd_server:db_data_ratio < 0.5)
+                  unless (etcd_server:db_data_burst_ratio:max2h > 0.03 and etcd_server:db_data_ratio < 0.5)
                 )
               )
               # It does not begin if the file is already full.
@@ -100,19 +110,19 @@ groups:
 
       - record: etcd_server:db_growth_paused
         expr: >-
-          max_over_time(etcd_server:db_data_burst_ratio[5m]) < max_over_time(etcd_server:db_data_burst_ratio[2h]) / 5
+          max_over_time(etcd_server:db_data_burst_ratio[5m]) < etcd_server:db_data_burst_ratio:max2h / 5
           and etcd_server:db_file_burst_ratio == 0
 
       # Tested in rules/tests/native_growth_filling.yml.
       - record: etcd_server:db_growth_undone
         expr: |-
           etcd_server:db_growth_paused
-          and etcd_server:db_data_ratio < 0.9 * max_over_time(etcd_server:db_data_ratio[2h])
-          and etcd_server:db_data_ratio < (min_over_time(etcd_server:db_data_ratio[2h]) + etcd_server:db_file_ratio) / 2
+          and etcd_server:db_data_ratio < 0.9 * etcd_server:db_data_ratio:max2h
+          and etcd_server:db_data_ratio < (etcd_server:db_data_ratio:min2h + etcd_server:db_file_ratio) / 2
           # The quota applies to the file.
           and etcd_server:db_file_ratio <= 0.95
           # Regular batches have been leaving more and more data behind.
-          unless min_over_time(etcd_server:db_data_ratio[2h]) - min_over_time(etcd_server:db_data_ratio[6h]) > (1 - etcd_server:db_data_ratio) / 48
+          unless etcd_server:db_data_ratio:min2h - etcd_server:db_data_ratio:min6h > (1 - etcd_server:db_data_ratio) / 48
 
       # Tested in rules/tests/native_growth.yml and native_growth_filling.yml.
       - alert: EtcdServerDatabaseFillingUp

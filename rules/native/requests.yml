@@ -3,14 +3,14 @@ groups:
     rules:
       # Unary requests of clients. Streams are left out, because a watch that its client
       # closes counts as an error. etcd exports every code for every method, some 700 series
-      # that are nearly all 0, so only this rule reads all of them, and it keeps the failures that
-      # occur.
+      # that are nearly all 0, so only this rule reads all of them, and it keeps those that
+      # rise. It skips two codes that etcd never returns. An idle member still has the series of KV.
       - record: etcd_server:grpc_responses:rate5m
         expr: >-
-          sum by (cluster, job, via, method, grpc_code) (label_replace(label_replace(label_join(
+          sum by (cluster, job, via, instance, method, grpc_code) (label_replace(label_replace(label_join(
             max by (cluster, job, via, instance, grpc_service, grpc_method, grpc_code) (
-              rate(grpc_server_handled_total{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code="OK"}[5m])
-              or rate(grpc_server_handled_total{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code!="OK"}[5m]) > 0
+              rate(grpc_server_handled_total{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code!~"Aborted|AlreadyExists"}[5m]) > 0
+              or rate(grpc_server_handled_total{grpc_service="etcdserverpb.KV", grpc_type="unary", grpc_code="OK"}[5m])
             )
           , "was", "", "job"), "job", "", "cluster", ".+"), "method", "$1", "grpc_method", "(.*)"))
 
@@ -126,16 +126,24 @@ groups:
           , "was", "", "job"), "job", "", "cluster", ".+"))
 
       # Whether requests failed at half that rate or more in the last two minutes, 1 or 0. That is unknown
-      # if a member that had failures can no longer be scraped.
+      # if a member that had failures can no longer be scraped. Administrative methods have most of the
+      # series and hardly any requests, so their recorded rate stands in.
       - record: etcd_server:grpc_errors:ongoing
         expr: >-
-          sum by (cluster, job, via) (label_replace(label_join(
-            rate(grpc_server_handled_total{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss"}[2m])
-          , "was", "", "job"), "job", "", "cluster", ".+")) > bool on (cluster, job, via) 0.0072 * etcd_server:grpc_requests:rate5m
-          unless on (cluster, job, via) label_replace(label_join(
-            rate(grpc_server_handled_total{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss"}[5m]) > 0
-            unless on (cluster, job, instance) grpc_server_handled_total{grpc_type="unary", grpc_code="OK"}
-          , "was", "", "job"), "job", "", "cluster", ".+")
+          sum by (cluster, job, via) (
+            label_replace(label_join(
+              rate(grpc_server_handled_total{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss",
+                grpc_method=~"Range|Put|DeleteRange|Txn|Compact|Lease.*|Authenticate|MemberList|Status|Alarm"}[2m])
+            , "was", "", "job"), "job", "", "cluster", ".+")
+            or on (method) etcd_server:grpc_responses:rate5m{grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss",
+              method!~"Range|Put|DeleteRange|Txn|Compact|Lease.*|Authenticate|MemberList|Status|Alarm"}
+          ) > bool on (cluster, job, via) 0.0072 * etcd_server:grpc_requests:rate5m
+          unless on (cluster, job, via) (
+            etcd_server:grpc_responses:rate5m{grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss"}
+            unless on (cluster, job, via, instance) label_replace(label_join(
+              grpc_server_handled_total{grpc_service="etcdserverpb.KV", grpc_type="unary", grpc_code="OK"}
+            , "was", "", "job"), "job", "", "cluster", ".+")
+          )
 
       # Tested in rules/tests/native_requests.yml.
       - alert: EtcdServerGRPCErrorBudgetBurn

@@ -41,6 +41,12 @@ groups:
             and on (cluster, job, instance) etcd_server_id
           , "was", "", "job"), "job", "", "cluster", ".+"))
 
+      # The last known values before a possible loss. They are recorded because such long ranges are expensive.
+      - record: etcd_server:keys_before
+        expr: last_over_time(etcd_server:keys[12h] offset 5m)
+      - record: etcd_server:revision_before
+        expr: last_over_time(etcd_server:revision[12h] offset 3m)
+
       # Keys were deleted, or the cluster has come back without them under a new ID.
       - record: etcd_server:keys_fell
         expr: >-
@@ -53,17 +59,17 @@ groups:
                 and on (cluster, job, instance) etcd_server_id
               )
               or (
-                last_over_time(etcd_server:keys[12h] offset 5m) - etcd_server:keys
+                etcd_server:keys_before - etcd_server:keys
                 and on (cluster, job, via) (
                   etcd_server:leader
                   unless on (cluster, job, via, server_id) last_over_time(etcd_server:leader[12h] offset 5m)
-                  unless on (cluster, job, via, server_id) last_over_time(etcd_server:revision[12h] offset 5m)
+                  unless on (cluster, job, via, server_id) etcd_server:revision_before
                 )
               )
             ) >= 100
             and on (cluster, job, via, instance) (
               (min_over_time(etcd_debugging_mvcc_keys_total[65m] offset 5m) - etcd_debugging_mvcc_keys_total) / min_over_time(etcd_debugging_mvcc_keys_total[65m] offset 5m)
-              or (last_over_time(etcd_server:keys[12h] offset 5m) - etcd_server:keys) / last_over_time(etcd_server:keys[12h] offset 5m)
+              or (etcd_server:keys_before - etcd_server:keys) / etcd_server:keys_before
             ) >= 0.1
           , "was", "", "job"), "job", "", "cluster", ".+"))
 
@@ -90,7 +96,7 @@ groups:
       - record: etcd_server:revision_fell
         expr: >-
           group by (cluster, job, via) (
-            etcd_server:revision < last_over_time(etcd_server:revision[12h] offset 3m)
+            etcd_server:revision < etcd_server:revision_before
             and on (cluster, job, via, server_id) etcd_server:leader
           )
 

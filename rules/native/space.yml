@@ -220,8 +220,7 @@ groups:
           max by (cluster, via) (label_replace(label_join(
             (
               last_over_time(etcd_debugging_lease_granted_total[3m]) - last_over_time(etcd_debugging_lease_revoked_total[3m])
-              > increase(etcd_debugging_lease_granted_total[1d]) - increase(etcd_debugging_lease_revoked_total[1d])
-              or increase(etcd_debugging_lease_granted_total[1d]) - increase(etcd_debugging_lease_revoked_total[1d])
+              or label_replace(increase(etcd_debugging_lease_granted_total[1d]) - increase(etcd_debugging_lease_revoked_total[1d]), "across", "restarts", "", "")
             ) > 100000
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
         for: 15m
