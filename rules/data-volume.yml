@@ -59,6 +59,7 @@ groups:
       #
       # The value is the time left, which is negative if it is the inodes that run out.
       - alert: EtcdDataVolumeFillingUp
+        # Fires when the volume will run out of space or inodes within six hours.
         expr: >-
           etcd_monitor:volume_avail_bytes / on (cluster, instance, mountpoint) (etcd_monitor:volume_fill_bytes_per_second > 0)
           < 6 * 3600
@@ -89,6 +90,7 @@ groups:
       # A held page has the value -1, because 0 is a measurement. The hold ends after a day, because a host that
       # was removed is never measured again.
       - alert: EtcdDataVolumeFillingUp
+        # Fires when the volume has under 128 MB or 1% of its inodes free, or will run out within 5 to 30 minutes.
         expr: |-
           # starts
           min by (cluster, instance, mountpoint) (
@@ -138,6 +140,7 @@ groups:
       # defragmentation, whose own copy takes up the space. The data in use grows back after each compaction, so
       # the alert ends only when there is room for its recent peak, or when a file has shrunk.
       - alert: EtcdDataVolumeNoRoomToDefragment
+        # Fires when the volume's free space is less than the largest database's data plus 128 MB.
         expr: >-
           etcd_monitor:volume_avail_bytes < on (cluster) group_left () max by (cluster) (
             last_over_time(etcd_monitor_member_db_in_use_bytes[5m]) or last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[5m])

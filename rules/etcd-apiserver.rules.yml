@@ -156,6 +156,7 @@ groups:
           , "was", "", "job"), "job", "", "cluster", ".+") or on (cluster, job) etcd_apiserver:writes:rate5m)
 
       - alert: EtcdAPIServerDatabaseNearQuota
+        # Fires when the database file exceeds 80% of the configured quota.
         expr: >-
           max by (cluster, storage) (label_replace(label_join(
             etcd_apiserver:db_size_bytes / on (cluster, job) group_left etcd_apiserver:quota_bytes > 0.8
@@ -177,9 +178,9 @@ groups:
 
       # Tested in rules/tests/apiserver_database.yml and apiserver_unseen.yml.
       - alert: EtcdAPIServerDatabaseNearQuota
+        # Fires when the database file exceeds 95% of the configured quota.
         expr: |-
           # starts
-          # The file has almost reached the quota that is set in these rules.
           max by (cluster, storage) (label_replace(label_join(
             etcd_apiserver:db_size_bytes / on (cluster, job) group_left etcd_apiserver:quota_bytes > 0.95
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
@@ -212,12 +213,12 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAPIServerDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}
 
-      # The value is the time that is left. Slow growth counts if it reaches the quota within a
-      # day, fast growth within three hours. Two ranges in a row must show it, so that a single
-      # step, such as an installation, is not taken for a trend.
+      # The value is the time that is left. Two ranges in a row must show the growth, so that a
+      # single step, such as an installation, is not taken for a trend.
       # If the file has shrunk, the slow trend predates a repair and is ignored. A file grows only just before
       # each compaction, which makes the trend waver, so a firing alert looks two days ahead.
       - alert: EtcdAPIServerDatabaseFillingUp
+        # Fires when the file is over 30% of the quota, and steady growth will fill it within a day, or fast growth within three hours.
         expr: >-
           max by (cluster, storage) (label_replace(label_join(
             (
@@ -251,6 +252,7 @@ groups:
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}
 
       - alert: EtcdAPIServerResourceLarge
+        # Fires when one resource takes up over 40% of the quota.
         expr: >-
           max by (cluster, resource) (label_replace(label_join(
             etcd_apiserver:resource_size_bytes / on (cluster, job) group_left etcd_apiserver:quota_bytes > 0.4
@@ -270,6 +272,7 @@ groups:
 
       # The baseline is the minimum of the last day, so that a resource is covered from its first day.
       - alert: EtcdAPIServerResourceGrowing
+        # Fires when a resource's objects have doubled within a day, and grown by over 10000.
         expr: >-
           max by (cluster, resource) (label_replace(label_join(
             etcd_apiserver:objects - min_over_time(etcd_apiserver:objects[1d]) > 10000
@@ -289,6 +292,7 @@ groups:
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}
 
       - alert: EtcdAPIServerRequestsSlow
+        # Fires when the p99 latency of single-object requests to etcd exceeds a second.
         expr: >-
           max by (cluster) (label_replace(label_join(
             etcd_apiserver:request_duration_seconds:p99 > 1
@@ -307,6 +311,7 @@ groups:
           dashboard_url: /d/etcd-monitor-apiserver?var-cluster={{ $labels.cluster | urlquery }}
 
       - alert: EtcdAPIServerWritesFailing
+        # Fires when over 5% of writes fail.
         expr: >-
           max by (cluster) (label_replace(label_join(
             etcd_apiserver:write_errors:ratio_rate5m > 0.05
@@ -327,9 +332,9 @@ groups:
       # This also reports a full database if the real quota is smaller than the one that is set.
       # Tested in rules/tests/apiserver_requests.yml and apiserver_unseen.yml.
       - alert: EtcdAPIServerWritesFailing
+        # Fires when over half of the writes fail.
         expr: |-
           # starts
-          # More than half of the writes are failing.
           max by (cluster) (label_replace(label_join(
             etcd_apiserver:write_errors:ratio_rate5m > 0.5
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
@@ -374,6 +379,7 @@ groups:
       # nothing fires: this file is assumed to have been loaded only by a pattern such as *.rules.yml.
       # The offsets give a new Prometheus time for its first scrapes.
       - alert: EtcdAPIServerMetricsMissing
+        # Fires when the quota is not set, or the API server's metrics are missing.
         expr: >-
           max by (cluster, missing) (label_replace(label_join(
             label_replace(etcd_apiserver:scraped unless on (cluster, job) etcd_apiserver:quota_bytes, "missing", "quota", "", "")
@@ -440,6 +446,7 @@ groups:
       # warning, even if the warning is muted again. Like group_wait, `for` gives the alert about a
       # cause time to fire first.
       - alert: EtcdAPIServerWarningReturned
+        # Fires when a warning returns within 12 hours of ending while muted.
         expr: >-
           group by (cluster, name, storage) (
             etcd_apiserver:warning_firing == 1 and last_over_time(etcd_apiserver:warning_ended_muted[12h]) == 1

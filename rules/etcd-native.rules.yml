@@ -143,6 +143,7 @@ groups:
       # because without clients no error rate would show them.
       # Tested in rules/tests/native_members_quorum.yml.
       - alert: EtcdServerQuorumLost
+        # Fires when no scraped voting member has a leader, or the cluster has lost it four times in ten minutes.
         expr: |-
           # starts
           max by (cluster, via) (label_replace(label_join(
@@ -199,6 +200,7 @@ groups:
       # is down, because their state is unknown and EtcdMonitorDown pages once for all those clusters.
       # Tested in rules/tests/native_members_quorum.yml and native_members_crash_loop.yml.
       - alert: EtcdServerClusterUnreachable
+        # Fires when no voting member can be scraped, or only between repeated crashes.
         expr: |-
           group by (cluster, via) (label_replace(label_join(
             # starts
@@ -244,9 +246,9 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterUnreachable.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
-      # The cluster works, but one member is cut off from it. If no member has a
-      # leader, EtcdServerQuorumLost fires instead.
+      # If no member has a leader, EtcdServerQuorumLost fires instead.
       - alert: EtcdServerMemberNoLeader
+        # Fires when a voting member has no leader while another has one.
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m])) == 0
@@ -274,6 +276,7 @@ groups:
       # A reboot takes about three minutes. A member that is back at a new address, or that an
       # exporter knows to be removed, is not down, even if discovery still lists its old address.
       - alert: EtcdServerMemberDown
+        # Fires when a known member cannot be scraped.
         expr: >-
           group by (cluster, via, instance, pod, member) (label_replace(label_join(
             etcd_server:target and on (cluster, job, instance) max by (cluster, job, instance) (up) == 0
@@ -298,6 +301,7 @@ groups:
 
       # A peer without a target was dropped by discovery, or was added and never started.
       - alert: EtcdServerMemberMissing
+        # Fires when the members have a peer that is not a known target.
         expr: >-
           group by (cluster, via, server_id) (label_replace(label_join(
             etcd_server:peer unless on (cluster, job, via, server_id) etcd_server:member
@@ -343,9 +347,9 @@ groups:
 
       # Tested in rules/tests/native_members_quorum.yml.
       - alert: EtcdServerMultipleLeaders
+        # Fires when two members of one cluster claim to be the leader.
         expr: |-
           # starts
-          # Two members of the same cluster claim to be the leader.
           max by (cluster, via) (label_replace(label_join(
             etcd_server:rival_leaders
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
@@ -377,6 +381,7 @@ groups:
       # alerts are merged. Last values count only if no leader is
       # being scraped, or a leader that has just been replaced would count too.
       - alert: EtcdServerMultipleLeaders
+        # Fires when several leaders are scraped under one cluster name.
         expr: >-
           max by (cluster, via) (label_replace(label_join(
             count by (cluster, job, via) (
@@ -419,6 +424,7 @@ groups:
       # forgotten. The range bridges failed scrapes. In etcd 3.5, a learner that joined
       # through a snapshot reports 0, so only the exporter can detect it.
       - alert: EtcdServerLearnerStuck
+        # Fires when a member is a learner.
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             last_over_time(etcd_server_is_learner[5m])
@@ -439,6 +445,7 @@ groups:
       # An upgrade should be finished within a day. Programs that only link etcd's packages
       # export a version too, but no ID.
       - alert: EtcdServerVersionSkew
+        # Fires when the members run different versions.
         expr: >-
           count by (cluster, via) (group by (cluster, via, server_version) (label_replace(label_join(
             last_over_time(etcd_server_version[5m]) and on (cluster, job, instance) last_over_time(etcd_server_id[5m])
@@ -571,6 +578,7 @@ groups:
       # The limit allows for a rolling restart of three members. It rises by one for each
       # additional member that the cluster had in that hour, even if its target is gone now.
       - alert: EtcdServerLeaderFlapping
+        # Fires when leader changes in an hour exceed `max_leader_changes_per_hour`, plus one for each member beyond three.
         expr: >-
           max by (cluster, via) (label_replace(label_join(
             etcd_server:leader_changes:count1h
@@ -603,6 +611,7 @@ groups:
       # loop. Members can also crash in turn, and etcd does not tell a stop from a crash, so a fourth
       # restart counts.
       - alert: EtcdServerRestarting
+        # Fires when a member restarts four times in an hour, or three times outside rolling restarts.
         expr: |-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             resets(process_cpu_seconds_total[1h]) >= 3
@@ -670,6 +679,7 @@ groups:
       # half the election timeout. A process that gets no CPU time measures slow syncs too, so the
       # texts do not blame the disk.
       - alert: EtcdServerWALFsyncSlow
+        # Fires when the p99 of WAL syncs reaches `wal_fsync_p99_seconds_warning`.
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             etcd_server:wal_fsync_seconds:p99_floor >= 0.1
@@ -720,6 +730,7 @@ groups:
 
       # Tested in rules/tests/native_latency.yml and native_all_unseen.yml.
       - alert: EtcdServerWALFsyncSlow
+        # Fires when the p99 of WAL syncs reaches `wal_fsync_p99_seconds_critical`, except during a defragmentation.
         expr: |-
           # starts
           (
@@ -797,6 +808,7 @@ groups:
       # is recorded for five minutes, so three within an hour stay in the range until `for` has elapsed.
       # That is the `for` of the exporter's alert, which must arrive in time to mute this one.
       - alert: EtcdServerMemberStalling
+        # Fires when a WAL sync takes over a second in three separate minutes of an hour.
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             changes(etcd_server:stall_timestamp_seconds[1h]) + 1 >= 3
@@ -834,6 +846,7 @@ groups:
 
       # According to etcd's documentation, 25 ms is healthy.
       - alert: EtcdServerBackendCommitSlow
+        # Fires when the p99 of database commits reaches `backend_commit_p99_seconds`.
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             etcd_server:backend_commit_seconds:p99_floor >= 0.25
@@ -859,6 +872,7 @@ groups:
       # probe that hung for an hour fades from it within five minutes, and `for` is longer than that.
       # keep_firing_for lasts until the fault has left the ranges of the alerts that this one mutes.
       - alert: EtcdServerPeerRoundTripSlow
+        # Fires when three quarters of the round trips to a peer reach `peer_round_trip_p99_seconds`.
         expr: >-
           max by (cluster, via, instance, pod, member, peer) (label_replace(label_replace(label_join(
             0.0001 * 2 ^ (ceil(log2((
@@ -892,6 +906,7 @@ groups:
           max by (cluster, job, via, instance, pod, member) (increase(etcd_server_heartbeat_send_failures_total[2m])) > bool 1
           and on (cluster, job, instance) etcd_server:heartbeats_late
       - alert: EtcdServerHeartbeatSendFailures
+        # Fires when a leader sends more than 5 late heartbeats in five minutes.
         expr: |-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             etcd_server:heartbeats_late
@@ -954,6 +969,7 @@ groups:
       # for. EtcdServerPeerRoundTripSlow judges the distance itself. A member that is starved of CPU
       # time can look distant too, which the runbook states as a limit.
       - alert: EtcdServerSlowApplies
+        # Fires when more than 0.1 requests per second take over 100 ms, and distance does not explain it.
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             rate(etcd_server_slow_apply_total[5m]) > 0.1
@@ -991,6 +1007,7 @@ groups:
           max by (cluster, job, via, instance, pod, member) (increase(etcd_server_slow_read_indexes_total[2m])) > bool 1
           and on (cluster, job, instance) etcd_server:read_index_slow
       - alert: EtcdServerSlowReadIndex
+        # Fires when a member has more than 5 slow linearizable reads in five minutes, without an election or distant peers.
         expr: |-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             etcd_server:read_index_slow
@@ -1083,6 +1100,7 @@ groups:
       # calls ReadonlyTxn is a Txn to gRPC. etcd's histogram has the same buckets as that of
       # syncs, so the limit is compared with the lower bound of the percentile's bucket.
       - alert: EtcdServerGRPCRequestsSlow
+        # Fires when a method's p99 latency reaches `request_p99_seconds`, with at least one request per second.
         expr: >-
           max by (cluster, via, method) (label_replace(label_join(
             etcd_server:request_duration_seconds:p99
@@ -1162,6 +1180,7 @@ groups:
 
       # Tested in rules/tests/native_requests.yml.
       - alert: EtcdServerGRPCErrorBudgetBurn
+        # Fires when over 1.44% of requests fail in both five minutes and an hour, with more than one request per second.
         expr: |-
           # starts
           (
@@ -1230,6 +1249,7 @@ groups:
       # An outage that had its own alert stays in the long windows after its repair. It
       # counts only if the failures go on.
       - alert: EtcdServerGRPCErrorsSlowBurn
+        # Fires when over 0.6% of requests fail in six hours, or 0.3% in a day, and failures continue.
         expr: >-
           max by (cluster, via) (label_replace(label_join(
             etcd_server:grpc_errors:slow_burn
@@ -1297,6 +1317,7 @@ groups:
       # one alert. In a nearly idle cluster, one or two slow writes in five minutes are not enough.
       # With native histograms, the number of proposals replaces the number of writes.
       - alert: EtcdServerWritesSlow
+        # Fires when over 10% of a member's writes take more than a second.
         expr: >-
           max by (cluster, via) (label_replace(label_join(
             etcd_server:writes_slow:ratio5m > 0.1
@@ -1329,6 +1350,7 @@ groups:
       # `for` of two minutes keeps the first scrape of a new member from firing.
       # During a defragmentation, all writes wait.
       - alert: EtcdServerProposalsPending
+        # Fires when a member's pending proposals stay above `max_pending_proposals` for three minutes.
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             min_over_time(etcd_server_proposals_pending[3m]) > 100
@@ -1356,6 +1378,7 @@ groups:
       # Each election causes a burst of failures. In a rolling restart, these bursts could
       # together outlast `for`.
       - alert: EtcdServerProposalsFailing
+        # Fires when more than 5 proposals fail in five minutes on a member with a stable leader.
         expr: |-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             increase(etcd_server_proposals_failed_total[5m]) > 5
@@ -1387,6 +1410,7 @@ groups:
       # values come from one scrape of one process, so they are consistent. During a
       # defragmentation nothing is applied.
       - alert: EtcdServerApplyLag
+        # Fires when a member has more than 1000 committed entries left to apply.
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             last_over_time(etcd_server_proposals_committed_total[3m]) - last_over_time(etcd_server_proposals_applied_total[3m]) > 1000
@@ -1409,6 +1433,7 @@ groups:
       # second. A snapshot that is sent at the second attempt therefore fires
       # nothing.
       - alert: EtcdServerSnapshotSendFailing
+        # Fires when sending a snapshot to a peer has failed again in the last 15 minutes.
         expr: >-
           max by (cluster, via, instance, pod, member, peer) (label_replace(label_replace(label_join(
             increase(etcd_network_snapshot_send_failures[15m]) > 0
@@ -1431,6 +1456,7 @@ groups:
       # A quota of -1 means none. etcd compares the quota with the size of the file,
       # free pages included.
       - alert: EtcdServerDatabaseNearQuota
+        # Fires when the database file exceeds `db_quota_ratio_warning` of its quota.
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             last_over_time(etcd_mvcc_db_total_size_in_bytes[3m]) / (last_over_time(etcd_server_quota_backend_bytes[3m]) > 0) > 0.8
@@ -1451,9 +1477,9 @@ groups:
       # This also fires together with EtcdServerAlarmActive, whose metric is lost when the members restart.
       # Tested in rules/tests/native_space.yml and native_all_unseen.yml.
       - alert: EtcdServerDatabaseNearQuota
+        # Fires when the database file exceeds `db_quota_ratio_critical` of its quota.
         expr: |-
           # starts
-          # The file has almost reached the quota.
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             last_over_time(etcd_mvcc_db_total_size_in_bytes[3m]) / (last_over_time(etcd_server_quota_backend_bytes[3m]) > 0) > 0.95
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
@@ -1497,6 +1523,7 @@ groups:
       # The free space comes back with each compaction, so the alert ends only when the file shrinks,
       # or has not been fragmented for a day.
       - alert: EtcdServerDatabaseFragmented
+        # Fires when over half of the database file, and over 200 MiB, is free space.
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             etcd_server:db_fragmented_bytes
@@ -1582,6 +1609,7 @@ groups:
 
       # Tested in rules/tests/native_space.yml and native_space_alarms.yml.
       - alert: EtcdServerAlarmActive
+        # Fires when a member reports an alarm, and nothing shows that it was disarmed.
         expr: |-
           # starts
           (
@@ -1620,6 +1648,7 @@ groups:
       # Every member applies every put, so all of them have the same keys. Deleted keys count until
       # they are compacted, so keep_firing_for bridges the dip after an hourly compaction.
       - alert: EtcdServerKeysGrowth
+        # Fires when there are over 100000 keys, more than twice as many as a day ago.
         expr: >-
           max by (cluster, via) (label_replace(label_join(
             last_over_time(etcd_debugging_mvcc_keys_total[5m]) > 100000
@@ -1643,6 +1672,7 @@ groups:
       # can exceed that number. The increase since the start shows a slow leak, and that of a day
       # survives a restart.
       - alert: EtcdServerLeaseExplosion
+        # Fires when leases granted minus revoked, since a restart or in a day, exceed `leases`.
         expr: >-
           max by (cluster, via) (label_replace(label_join(
             (
@@ -1666,6 +1696,7 @@ groups:
       # Never sent to anyone. Alertmanager uses it to mute other alerts for the
       # member, which does not respond until it is finished.
       - alert: EtcdServerDefragRunning
+        # Fires when a member is being defragmented.
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             etcd_disk_defrag_inflight
@@ -1806,6 +1837,7 @@ groups:
 
       # Tested in rules/tests/native_growth.yml and native_growth_filling.yml.
       - alert: EtcdServerDatabaseFillingUp
+        # Fires when steady growth will reach the quota within a day, or fast growth within two hours.
         expr: >-
           min by (cluster, via, instance, pod, member) (label_replace(label_join(
             round(etcd_server:db_filling_seconds unless etcd_server:db_growth_undone, 60)
@@ -1847,9 +1879,9 @@ groups:
 
       # Tested in rules/tests/native_growth_filling.yml.
       - alert: EtcdServerDatabaseFillingUp
+        # Fires when a growing file is over half its quota, and will reach it within 15 minutes.
         expr: |-
           # starts
-          # The growing file will reach the quota within a quarter of an hour.
           min by (cluster, via, instance, pod, member) (label_replace(label_join(
             etcd_server:db_seconds_left
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
@@ -1883,6 +1915,7 @@ groups:
   - name: etcd-native-resources
     rules:
       - alert: EtcdServerFileDescriptorsNearLimit
+        # Fires when a member uses over 80% of its file descriptors.
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             last_over_time(process_open_fds[3m]) / last_over_time(process_max_fds[3m]) > 0.8
@@ -1904,6 +1937,7 @@ groups:
       # GOMAXPROCS is only an upper bound for a container's limit, so the text gives cores and no share.
       # Silent for members that do not report it (builds before 3.6).
       - alert: EtcdServerCPUHigh
+        # Fires when a member uses over 90% of the cores that GOMAXPROCS allows.
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             rate(process_cpu_seconds_total[5m]) > 0.9 * last_over_time(go_sched_gomaxprocs_threads[3m])
@@ -1926,6 +1960,7 @@ groups:
       # Watchers that fall behind for a moment catch up. If some are always behind,
       # their clients do not read.
       - alert: EtcdServerSlowWatchers
+        # Fires when a member has had slow watchers throughout ten minutes.
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             min_over_time(etcd_debugging_mvcc_slow_watcher_total[10m]) > 0
@@ -1946,6 +1981,7 @@ groups:
       # After a rolling restart, the same watchers are on fewer members, so their total must
       # have grown too.
       - alert: EtcdServerWatcherExplosion
+        # Fires when a member's watchers exceed `watchers` and have doubled in a day, and the cluster's have grown by 10%.
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             last_over_time(etcd_debugging_mvcc_watcher_total[3m]) > 10000
@@ -2000,6 +2036,7 @@ groups:
           or etcd_server:cluster_watchers < min_over_time(etcd_server:cluster_watchers[1h] offset 2d)
 
       - alert: EtcdServerWatcherLeak
+        # Fires when the cluster's watchers have grown for three days, and a member's exceed `watchers`.
         expr: >-
           max by (cluster, via) (label_replace(label_join(
             etcd_server:cluster_watchers unless etcd_server:watchers_settled
@@ -2103,6 +2140,7 @@ groups:
 
       # There is no `for`, because Kubernetes compacts the deleted keys after five minutes.
       - alert: EtcdServerKeysFell
+        # Fires when the number of keys falls by at least `keys_fall_ratio` and `keys_fall_min` within five minutes.
         expr: >-
           max by (cluster, via) (label_replace(label_join(
             max_over_time(etcd_server:keys_fell[55m])
@@ -2130,6 +2168,7 @@ groups:
 
       # Tested in rules/tests/native_revision.yml.
       - alert: EtcdServerRevisionWentBack
+        # Fires when the leader's revision is lower than it was three minutes ago, or when last seen.
         expr: >-
           max by (cluster, via) (label_replace(label_join(
             last_over_time(etcd_server:revision_fell[1h])
@@ -2163,9 +2202,9 @@ groups:
       # The page stays for an hour even if the cluster was removed.
       # Tested in rules/tests/native_revision.yml.
       - alert: EtcdServerMemberDataDiffers
+        # Fires when a member has applied as many entries as its peers, but has a lower revision.
         expr: |-
           # starts
-          # The member has applied the same entries as its peers, but has a lower revision.
           group by (cluster, via, instance, pod, member) (label_replace(label_join(
             etcd_server:data_differs
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
@@ -2256,6 +2295,7 @@ groups:
 
       # The range bridges failed scrapes.
       - alert: EtcdServerMetricsMissing
+        # Fires when a scraped member lacks a metric that the rules need.
         expr: >-
           count by (cluster, via, missing) (label_replace(label_join(
             last_over_time(etcd_server:metrics_missing[5m])
@@ -2277,6 +2317,7 @@ groups:
       # whose working targets are other programs are excluded, and so are faults that another
       # alert reports.
       - alert: EtcdServerTargetNeverUp
+        # Fires when a target in a job named like etcd is down, and was never seen as a member.
         expr: >-
           group by (cluster, via, instance, pod, member) (label_replace(label_join(
             up{job=~".*etcd.*", job!~".*etcd-(monitor|operator|backup|defrag|druid)([^a-z].*)?"} == 0
@@ -2306,6 +2347,7 @@ groups:
 
       # absent() has only the labels that the selector requires to be equal to a value.
       - alert: EtcdServerNoTargets
+        # Fires when prometheus.etcd_selector is set and matches no target.
         expr: >-
           group by (cluster) (label_replace(label_replace(label_join(
             etcd_server:no_targets
@@ -2327,6 +2369,7 @@ groups:
     rules:
       # Never sent. It is for this file what EtcdFaultKnown is for etcd-monitor.rules.yml.
       - alert: EtcdServerFaultKnown
+        # Fires when another native alert is firing or has just ended, or one on slow syncs or peers is pending.
         expr: >-
           group by (cluster, via, instance, pod, member, kind, alarm, fault_severity) (label_replace(
             last_over_time(ALERTS{alertname=~"Etcd.+",origin="native",severity!="none",type!="monitoring",alertstate="firing"}[7m])
@@ -2390,6 +2433,7 @@ groups:
       # warning, even if the warning is muted again. Like group_wait, `for` gives the alert about a
       # cause time to fire first.
       - alert: EtcdServerWarningReturned
+        # Fires when a warning returns within 12 hours of ending while muted.
         expr: >-
           group by (cluster, name, via, instance, pod, member) (
             etcd_server:warning_firing == 1 and last_over_time(etcd_server:warning_ended_muted[12h]) == 1

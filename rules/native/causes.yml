@@ -4,6 +4,7 @@ groups:
     rules:
       # Never sent. It is for this file what EtcdFaultKnown is for etcd-monitor.rules.yml.
       - alert: EtcdServerFaultKnown
+        # Fires when another native alert is firing or has just ended, or one on slow syncs or peers is pending.
         expr: >-
           group by (cluster, via, instance, pod, member, kind, alarm, fault_severity) (label_replace(
             last_over_time(ALERTS{alertname=~"Etcd.+",origin="native",severity!="none",type!="monitoring",alertstate="firing"}[7m])

@@ -42,6 +42,7 @@ groups:
       # The limit allows for a rolling restart of three members. It rises by one for each
       # additional member that the cluster had in that hour, even if its target is gone now.
       - alert: EtcdServerLeaderFlapping
+        # Fires when leader changes in an hour exceed `max_leader_changes_per_hour`, plus one for each member beyond three.
         expr: >-
           max by (cluster, via) (label_replace(label_join(
             etcd_server:leader_changes:count1h
@@ -74,6 +75,7 @@ groups:
       # loop. Members can also crash in turn, and etcd does not tell a stop from a crash, so a fourth
       # restart counts.
       - alert: EtcdServerRestarting
+        # Fires when a member restarts four times in an hour, or three times outside rolling restarts.
         expr: |-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             resets(process_cpu_seconds_total[1h]) >= 3

@@ -126,6 +126,7 @@ groups:
 
       # Tested in rules/tests/native_growth.yml and native_growth_filling.yml.
       - alert: EtcdServerDatabaseFillingUp
+        # Fires when steady growth will reach the quota within a day, or fast growth within two hours.
         expr: >-
           min by (cluster, via, instance, pod, member) (label_replace(label_join(
             round(etcd_server:db_filling_seconds unless etcd_server:db_growth_undone, 60)
@@ -167,9 +168,9 @@ groups:
 
       # Tested in rules/tests/native_growth_filling.yml.
       - alert: EtcdServerDatabaseFillingUp
+        # Fires when a growing file is over half its quota, and will reach it within 15 minutes.
         expr: |-
           # starts
-          # The growing file will reach the quota within a quarter of an hour.
           min by (cluster, via, instance, pod, member) (label_replace(label_join(
             etcd_server:db_seconds_left
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))

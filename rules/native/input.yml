@@ -59,6 +59,7 @@ groups:
 
       # The range bridges failed scrapes.
       - alert: EtcdServerMetricsMissing
+        # Fires when a scraped member lacks a metric that the rules need.
         expr: >-
           count by (cluster, via, missing) (label_replace(label_join(
             last_over_time(etcd_server:metrics_missing[5m])
@@ -80,6 +81,7 @@ groups:
       # whose working targets are other programs are excluded, and so are faults that another
       # alert reports.
       - alert: EtcdServerTargetNeverUp
+        # Fires when a target in a job named like etcd is down, and was never seen as a member.
         expr: >-
           group by (cluster, via, instance, pod, member) (label_replace(label_join(
             up{job=~".*etcd.*", job!~".*etcd-(monitor|operator|backup|defrag|druid)([^a-z].*)?"} == 0
@@ -109,6 +111,7 @@ groups:
 
       # absent() has only the labels that the selector requires to be equal to a value.
       - alert: EtcdServerNoTargets
+        # Fires when prometheus.etcd_selector is set and matches no target.
         expr: >-
           group by (cluster) (label_replace(label_replace(label_join(
             etcd_server:no_targets

@@ -24,6 +24,7 @@ groups:
       # half the election timeout. A process that gets no CPU time measures slow syncs too, so the
       # texts do not blame the disk.
       - alert: EtcdServerWALFsyncSlow
+        # Fires when the p99 of WAL syncs reaches `wal_fsync_p99_seconds_warning`.
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             etcd_server:wal_fsync_seconds:p99_floor >= 0.1
@@ -74,6 +75,7 @@ groups:
 
       # Tested in rules/tests/native_latency.yml and native_all_unseen.yml.
       - alert: EtcdServerWALFsyncSlow
+        # Fires when the p99 of WAL syncs reaches `wal_fsync_p99_seconds_critical`, except during a defragmentation.
         expr: |-
           # starts
           (
@@ -151,6 +153,7 @@ groups:
       # is recorded for five minutes, so three within an hour stay in the range until `for` has elapsed.
       # That is the `for` of the exporter's alert, which must arrive in time to mute this one.
       - alert: EtcdServerMemberStalling
+        # Fires when a WAL sync takes over a second in three separate minutes of an hour.
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             changes(etcd_server:stall_timestamp_seconds[1h]) + 1 >= 3
@@ -188,6 +191,7 @@ groups:
 
       # According to etcd's documentation, 25 ms is healthy.
       - alert: EtcdServerBackendCommitSlow
+        # Fires when the p99 of database commits reaches `backend_commit_p99_seconds`.
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             etcd_server:backend_commit_seconds:p99_floor >= 0.25
@@ -213,6 +217,7 @@ groups:
       # probe that hung for an hour fades from it within five minutes, and `for` is longer than that.
       # keep_firing_for lasts until the fault has left the ranges of the alerts that this one mutes.
       - alert: EtcdServerPeerRoundTripSlow
+        # Fires when three quarters of the round trips to a peer reach `peer_round_trip_p99_seconds`.
         expr: >-
           max by (cluster, via, instance, pod, member, peer) (label_replace(label_replace(label_join(
             0.0001 * 2 ^ (ceil(log2((
@@ -246,6 +251,7 @@ groups:
           max by (cluster, job, via, instance, pod, member) (increase(etcd_server_heartbeat_send_failures_total[2m])) > bool 1
           and on (cluster, job, instance) etcd_server:heartbeats_late
       - alert: EtcdServerHeartbeatSendFailures
+        # Fires when a leader sends more than 5 late heartbeats in five minutes.
         expr: |-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             etcd_server:heartbeats_late
@@ -308,6 +314,7 @@ groups:
       # for. EtcdServerPeerRoundTripSlow judges the distance itself. A member that is starved of CPU
       # time can look distant too, which the runbook states as a limit.
       - alert: EtcdServerSlowApplies
+        # Fires when more than 0.1 requests per second take over 100 ms, and distance does not explain it.
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             rate(etcd_server_slow_apply_total[5m]) > 0.1
@@ -345,6 +352,7 @@ groups:
           max by (cluster, job, via, instance, pod, member) (increase(etcd_server_slow_read_indexes_total[2m])) > bool 1
           and on (cluster, job, instance) etcd_server:read_index_slow
       - alert: EtcdServerSlowReadIndex
+        # Fires when a member has more than 5 slow linearizable reads in five minutes, without an election or distant peers.
         expr: |-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             etcd_server:read_index_slow

@@ -83,6 +83,7 @@ groups:
       # because without clients no error rate would show them.
       # Tested in rules/tests/native_members_quorum.yml.
       - alert: EtcdServerQuorumLost
+        # Fires when no scraped voting member has a leader, or the cluster has lost it four times in ten minutes.
         expr: |-
           # starts
           max by (cluster, via) (label_replace(label_join(
@@ -139,6 +140,7 @@ groups:
       # is down, because their state is unknown and EtcdMonitorDown pages once for all those clusters.
       # Tested in rules/tests/native_members_quorum.yml and native_members_crash_loop.yml.
       - alert: EtcdServerClusterUnreachable
+        # Fires when no voting member can be scraped, or only between repeated crashes.
         expr: |-
           group by (cluster, via) (label_replace(label_join(
             # starts
@@ -184,9 +186,9 @@ groups:
           runbook_url: ${runbook_url}
           dashboard_url: ${native_dashboard}
 
-      # The cluster works, but one member is cut off from it. If no member has a
-      # leader, EtcdServerQuorumLost fires instead.
+      # If no member has a leader, EtcdServerQuorumLost fires instead.
       - alert: EtcdServerMemberNoLeader
+        # Fires when a voting member has no leader while another has one.
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m])) == 0
@@ -214,6 +216,7 @@ groups:
       # A reboot takes about three minutes. A member that is back at a new address, or that an
       # exporter knows to be removed, is not down, even if discovery still lists its old address.
       - alert: EtcdServerMemberDown
+        # Fires when a known member cannot be scraped.
         expr: >-
           group by (cluster, via, instance, pod, member) (label_replace(label_join(
             etcd_server:target and on (cluster, job, instance) max by (cluster, job, instance) (up) == 0
@@ -238,6 +241,7 @@ groups:
 
       # A peer without a target was dropped by discovery, or was added and never started.
       - alert: EtcdServerMemberMissing
+        # Fires when the members have a peer that is not a known target.
         expr: >-
           group by (cluster, via, server_id) (label_replace(label_join(
             etcd_server:peer unless on (cluster, job, via, server_id) etcd_server:member
@@ -283,9 +287,9 @@ groups:
 
       # Tested in rules/tests/native_members_quorum.yml.
       - alert: EtcdServerMultipleLeaders
+        # Fires when two members of one cluster claim to be the leader.
         expr: |-
           # starts
-          # Two members of the same cluster claim to be the leader.
           max by (cluster, via) (label_replace(label_join(
             etcd_server:rival_leaders
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
@@ -317,6 +321,7 @@ groups:
       # alerts are merged. Last values count only if no leader is
       # being scraped, or a leader that has just been replaced would count too.
       - alert: EtcdServerMultipleLeaders
+        # Fires when several leaders are scraped under one cluster name.
         expr: >-
           max by (cluster, via) (label_replace(label_join(
             count by (cluster, job, via) (
@@ -359,6 +364,7 @@ groups:
       # forgotten. The range bridges failed scrapes. In etcd 3.5, a learner that joined
       # through a snapshot reports 0, so only the exporter can detect it.
       - alert: EtcdServerLearnerStuck
+        # Fires when a member is a learner.
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             last_over_time(etcd_server_is_learner[5m])
@@ -379,6 +385,7 @@ groups:
       # An upgrade should be finished within a day. Programs that only link etcd's packages
       # export a version too, but no ID.
       - alert: EtcdServerVersionSkew
+        # Fires when the members run different versions.
         expr: >-
           count by (cluster, via) (group by (cluster, via, server_version) (label_replace(label_join(
             last_over_time(etcd_server_version[5m]) and on (cluster, job, instance) last_over_time(etcd_server_id[5m])

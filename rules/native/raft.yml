@@ -6,6 +6,7 @@ groups:
       # `for` of two minutes keeps the first scrape of a new member from firing.
       # During a defragmentation, all writes wait.
       - alert: EtcdServerProposalsPending
+        # Fires when a member's pending proposals stay above `max_pending_proposals` for three minutes.
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             min_over_time(etcd_server_proposals_pending[3m]) > 100
@@ -33,6 +34,7 @@ groups:
       # Each election causes a burst of failures. In a rolling restart, these bursts could
       # together outlast `for`.
       - alert: EtcdServerProposalsFailing
+        # Fires when more than 5 proposals fail in five minutes on a member with a stable leader.
         expr: |-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             increase(etcd_server_proposals_failed_total[5m]) > 5
@@ -64,6 +66,7 @@ groups:
       # values come from one scrape of one process, so they are consistent. During a
       # defragmentation nothing is applied.
       - alert: EtcdServerApplyLag
+        # Fires when a member has more than 1000 committed entries left to apply.
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             last_over_time(etcd_server_proposals_committed_total[3m]) - last_over_time(etcd_server_proposals_applied_total[3m]) > 1000
@@ -86,6 +89,7 @@ groups:
       # second. A snapshot that is sent at the second attempt therefore fires
       # nothing.
       - alert: EtcdServerSnapshotSendFailing
+        # Fires when sending a snapshot to a peer has failed again in the last 15 minutes.
         expr: >-
           max by (cluster, via, instance, pod, member, peer) (label_replace(label_replace(label_join(
             increase(etcd_network_snapshot_send_failures[15m]) > 0

@@ -68,6 +68,7 @@ groups:
       # calls ReadonlyTxn is a Txn to gRPC. etcd's histogram has the same buckets as that of
       # syncs, so the limit is compared with the lower bound of the percentile's bucket.
       - alert: EtcdServerGRPCRequestsSlow
+        # Fires when a method's p99 latency reaches `request_p99_seconds`, with at least one request per second.
         expr: >-
           max by (cluster, via, method) (label_replace(label_join(
             etcd_server:request_duration_seconds:p99
@@ -147,6 +148,7 @@ groups:
 
       # Tested in rules/tests/native_requests.yml.
       - alert: EtcdServerGRPCErrorBudgetBurn
+        # Fires when over 1.44% of requests fail in both five minutes and an hour, with more than one request per second.
         expr: |-
           # starts
           (
@@ -215,6 +217,7 @@ groups:
       # An outage that had its own alert stays in the long windows after its repair. It
       # counts only if the failures go on.
       - alert: EtcdServerGRPCErrorsSlowBurn
+        # Fires when over 0.6% of requests fail in six hours, or 0.3% in a day, and failures continue.
         expr: >-
           max by (cluster, via) (label_replace(label_join(
             etcd_server:grpc_errors:slow_burn

@@ -2,6 +2,7 @@ groups:
   - name: etcd-native-resources
     rules:
       - alert: EtcdServerFileDescriptorsNearLimit
+        # Fires when a member uses over 80% of its file descriptors.
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             last_over_time(process_open_fds[3m]) / last_over_time(process_max_fds[3m]) > 0.8
@@ -23,6 +24,7 @@ groups:
       # GOMAXPROCS is only an upper bound for a container's limit, so the text gives cores and no share.
       # Silent for members that do not report it (builds before 3.6).
       - alert: EtcdServerCPUHigh
+        # Fires when a member uses over 90% of the cores that GOMAXPROCS allows.
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             rate(process_cpu_seconds_total[5m]) > 0.9 * last_over_time(go_sched_gomaxprocs_threads[3m])
@@ -45,6 +47,7 @@ groups:
       # Watchers that fall behind for a moment catch up. If some are always behind,
       # their clients do not read.
       - alert: EtcdServerSlowWatchers
+        # Fires when a member has had slow watchers throughout ten minutes.
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             min_over_time(etcd_debugging_mvcc_slow_watcher_total[10m]) > 0
@@ -65,6 +68,7 @@ groups:
       # After a rolling restart, the same watchers are on fewer members, so their total must
       # have grown too.
       - alert: EtcdServerWatcherExplosion
+        # Fires when a member's watchers exceed `watchers` and have doubled in a day, and the cluster's have grown by 10%.
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             last_over_time(etcd_debugging_mvcc_watcher_total[3m]) > 10000
@@ -119,6 +123,7 @@ groups:
           or etcd_server:cluster_watchers < min_over_time(etcd_server:cluster_watchers[1h] offset 2d)
 
       - alert: EtcdServerWatcherLeak
+        # Fires when the cluster's watchers have grown for three days, and a member's exceed `watchers`.
         expr: >-
           max by (cluster, via) (label_replace(label_join(
             etcd_server:cluster_watchers unless etcd_server:watchers_settled

@@ -49,6 +49,7 @@ groups:
       # warning, even if the warning is muted again. Like group_wait, `for` gives the alert about a
       # cause time to fire first.
       - alert: EtcdServerWarningReturned
+        # Fires when a warning returns within 12 hours of ending while muted.
         expr: >-
           group by (cluster, name, via, instance, pod, member) (
             etcd_server:warning_firing == 1 and last_over_time(etcd_server:warning_ended_muted[12h]) == 1

@@ -75,6 +75,7 @@ groups:
 
       # There is no `for`, because Kubernetes compacts the deleted keys after five minutes.
       - alert: EtcdServerKeysFell
+        # Fires when the number of keys falls by at least `keys_fall_ratio` and `keys_fall_min` within five minutes.
         expr: >-
           max by (cluster, via) (label_replace(label_join(
             max_over_time(etcd_server:keys_fell[55m])
@@ -102,6 +103,7 @@ groups:
 
       # Tested in rules/tests/native_revision.yml.
       - alert: EtcdServerRevisionWentBack
+        # Fires when the leader's revision is lower than it was three minutes ago, or when last seen.
         expr: >-
           max by (cluster, via) (label_replace(label_join(
             last_over_time(etcd_server:revision_fell[1h])
@@ -135,9 +137,9 @@ groups:
       # The page stays for an hour even if the cluster was removed.
       # Tested in rules/tests/native_revision.yml.
       - alert: EtcdServerMemberDataDiffers
+        # Fires when a member has applied as many entries as its peers, but has a lower revision.
         expr: |-
           # starts
-          # The member has applied the same entries as its peers, but has a lower revision.
           group by (cluster, via, instance, pod, member) (label_replace(label_join(
             etcd_server:data_differs
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))

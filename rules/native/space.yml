@@ -4,6 +4,7 @@ groups:
       # A quota of -1 means none. etcd compares the quota with the size of the file,
       # free pages included.
       - alert: EtcdServerDatabaseNearQuota
+        # Fires when the database file exceeds `db_quota_ratio_warning` of its quota.
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             last_over_time(etcd_mvcc_db_total_size_in_bytes[3m]) / (last_over_time(etcd_server_quota_backend_bytes[3m]) > 0) > 0.8
@@ -24,9 +25,9 @@ groups:
       # This also fires together with EtcdServerAlarmActive, whose metric is lost when the members restart.
       # Tested in rules/tests/native_space.yml and native_all_unseen.yml.
       - alert: EtcdServerDatabaseNearQuota
+        # Fires when the database file exceeds `db_quota_ratio_critical` of its quota.
         expr: |-
           # starts
-          # The file has almost reached the quota.
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             last_over_time(etcd_mvcc_db_total_size_in_bytes[3m]) / (last_over_time(etcd_server_quota_backend_bytes[3m]) > 0) > 0.95
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
@@ -70,6 +71,7 @@ groups:
       # The free space comes back with each compaction, so the alert ends only when the file shrinks,
       # or has not been fragmented for a day.
       - alert: EtcdServerDatabaseFragmented
+        # Fires when over half of the database file, and over 200 MiB, is free space.
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             etcd_server:db_fragmented_bytes
@@ -155,6 +157,7 @@ groups:
 
       # Tested in rules/tests/native_space.yml and native_space_alarms.yml.
       - alert: EtcdServerAlarmActive
+        # Fires when a member reports an alarm, and nothing shows that it was disarmed.
         expr: |-
           # starts
           (
@@ -193,6 +196,7 @@ groups:
       # Every member applies every put, so all of them have the same keys. Deleted keys count until
       # they are compacted, so keep_firing_for bridges the dip after an hourly compaction.
       - alert: EtcdServerKeysGrowth
+        # Fires when there are over 100000 keys, more than twice as many as a day ago.
         expr: >-
           max by (cluster, via) (label_replace(label_join(
             last_over_time(etcd_debugging_mvcc_keys_total[5m]) > 100000
@@ -216,6 +220,7 @@ groups:
       # can exceed that number. The increase since the start shows a slow leak, and that of a day
       # survives a restart.
       - alert: EtcdServerLeaseExplosion
+        # Fires when leases granted minus revoked, since a restart or in a day, exceed `leases`.
         expr: >-
           max by (cluster, via) (label_replace(label_join(
             (
@@ -239,6 +244,7 @@ groups:
       # Never sent to anyone. Alertmanager uses it to mute other alerts for the
       # member, which does not respond until it is finished.
       - alert: EtcdServerDefragRunning
+        # Fires when a member is being defragmented.
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             etcd_disk_defrag_inflight

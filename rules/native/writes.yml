@@ -41,6 +41,7 @@ groups:
       # one alert. In a nearly idle cluster, one or two slow writes in five minutes are not enough.
       # With native histograms, the number of proposals replaces the number of writes.
       - alert: EtcdServerWritesSlow
+        # Fires when over 10% of a member's writes take more than a second.
         expr: >-
           max by (cluster, via) (label_replace(label_join(
             etcd_server:writes_slow:ratio5m > 0.1
