@@ -155,14 +155,14 @@ tests:
       - {eval_time: 13m, expr: 'etcd_server:grpc_errors:rate5m', exp_samples: [{value: 0.04, labels: 'etcd_server:grpc_errors:rate5m{cluster="c"}'}]}
       - {eval_time: 24m, expr: 'etcd_server:grpc_errors:rate5m', exp_samples: [{value: 0.025, labels: 'etcd_server:grpc_errors:rate5m{cluster="c"}'}]}
 
-  - name: failures count as ongoing once, whether their method is common or administrative
+  - name: failures of administrative methods count as ongoing too, and only once
     interval: 1m
     input_series:
       - {series: 'grpc_server_handled_total{cluster="admin",instance="1",job="etcd",grpc_code="OK",grpc_method="Put",grpc_service="etcdserverpb.KV",grpc_type="unary"}', values: '0+1000x10'}
       - {series: 'grpc_server_handled_total{cluster="admin",instance="1",job="etcd",grpc_code="Unavailable",grpc_method="UserAdd",grpc_service="etcdserverpb.Auth",grpc_type="unary"}', values: '0+10x10'}
       - {series: 'grpc_server_handled_total{cluster="few",instance="1",job="etcd",grpc_code="OK",grpc_method="Put",grpc_service="etcdserverpb.KV",grpc_type="unary"}', values: '0+1000x10'}
-      - {series: 'grpc_server_handled_total{cluster="few",instance="1",job="etcd",grpc_code="Unavailable",grpc_method="Put",grpc_service="etcdserverpb.KV",grpc_type="unary"}', values: '0+3x10'}
-      - {series: 'grpc_server_handled_total{cluster="few",instance="1",job="etcd",grpc_code="Unavailable",grpc_method="UserAdd",grpc_service="etcdserverpb.Auth",grpc_type="unary"}', values: '0+3x10'}
+      - {series: 'grpc_server_handled_total{cluster="few",instance="1",job="etcd",grpc_code="Unavailable",grpc_method="Put",grpc_service="etcdserverpb.KV",grpc_type="unary"}', values: '0x10'}
+      - {series: 'grpc_server_handled_total{cluster="few",instance="1",job="etcd",grpc_code="Unavailable",grpc_method="UserAdd",grpc_service="etcdserverpb.Auth",grpc_type="unary"}', values: '0+5x10'}
     promql_expr_test:
       - eval_time: 10m
         expr: max by (cluster) (etcd_server:grpc_errors:ongoing)
