@@ -41,6 +41,12 @@ groups:
             and on (cluster, job, instance) etcd_server_id
           , "was", "", "job"), "job", "", "cluster", ".+"))
 
+      # The last known values before a possible loss. They are recorded because such long ranges are expensive.
+      - record: etcd_server:keys_before
+        expr: last_over_time(etcd_server:keys[12h] offset 5m)
+      - record: etcd_server:revision_before
+        expr: last_over_time(etcd_server:revision[12h] offset 3m)
+
       # Keys were deleted, or the cluster has come back without them under a new ID.
       - record: etcd_server:keys_fell
         expr: >-
@@ -53,22 +59,23 @@ groups:
                 and on (cluster, job, instance) etcd_server_id
               )
               or (
-                last_over_time(etcd_server:keys[12h] offset 5m) - etcd_server:keys
+                etcd_server:keys_before - etcd_server:keys
                 and on (cluster, job, via) (
                   etcd_server:leader
                   unless on (cluster, job, via, server_id) last_over_time(etcd_server:leader[12h] offset 5m)
-                  unless on (cluster, job, via, server_id) last_over_time(etcd_server:revision[12h] offset 5m)
+                  unless on (cluster, job, via, server_id) etcd_server:revision_before
                 )
               )
             ) >= 100
             and on (cluster, job, via, instance) (
               (min_over_time(etcd_debugging_mvcc_keys_total[65m] offset 5m) - etcd_debugging_mvcc_keys_total) / min_over_time(etcd_debugging_mvcc_keys_total[65m] offset 5m)
-              or (last_over_time(etcd_server:keys[12h] offset 5m) - etcd_server:keys) / last_over_time(etcd_server:keys[12h] offset 5m)
+              or (etcd_server:keys_before - etcd_server:keys) / etcd_server:keys_before
             ) >= 0.1
           , "was", "", "job"), "job", "", "cluster", ".+"))
 
       # There is no `for`, because Kubernetes compacts the deleted keys after five minutes.
       - alert: EtcdServerKeysFell
+        # Fires when the number of keys falls by at least `keys_fall_ratio` and `keys_fall_min` within five minutes.
         expr: >-
           max by (cluster, via) (label_replace(label_join(
             max_over_time(etcd_server:keys_fell[55m])
@@ -90,12 +97,13 @@ groups:
       - record: etcd_server:revision_fell
         expr: >-
           group by (cluster, job, via) (
-            etcd_server:revision < last_over_time(etcd_server:revision[12h] offset 3m)
+            etcd_server:revision < etcd_server:revision_before
             and on (cluster, job, via, server_id) etcd_server:leader
           )
 
       # Tested in rules/tests/native_revision.yml.
       - alert: EtcdServerRevisionWentBack
+        # Fires when the leader's revision is lower than it was three minutes ago, or when last seen.
         expr: >-
           max by (cluster, via) (label_replace(label_join(
             last_over_time(etcd_server:revision_fell[1h])
@@ -129,9 +137,9 @@ groups:
       # The page stays for an hour even if the cluster was removed.
       # Tested in rules/tests/native_revision.yml.
       - alert: EtcdServerMemberDataDiffers
+        # Fires when a member has applied as many entries as its peers, but has a lower revision.
         expr: |-
           # starts
-          # The member has applied the same entries as its peers, but has a lower revision.
           group by (cluster, via, instance, pod, member) (label_replace(label_join(
             etcd_server:data_differs
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))

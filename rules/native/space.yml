@@ -4,6 +4,7 @@ groups:
       # A quota of -1 means none. etcd compares the quota with the size of the file,
       # free pages included.
       - alert: EtcdServerDatabaseNearQuota
+        # Fires when the database file exceeds `db_quota_ratio_warning` of its quota.
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             last_over_time(etcd_mvcc_db_total_size_in_bytes[3m]) / (last_over_time(etcd_server_quota_backend_bytes[3m]) > 0) > 0.8
@@ -24,9 +25,9 @@ groups:
       # This also fires together with EtcdServerAlarmActive, whose metric is lost when the members restart.
       # Tested in rules/tests/native_space.yml and native_all_unseen.yml.
       - alert: EtcdServerDatabaseNearQuota
+        # Fires when the database file exceeds `db_quota_ratio_critical` of its quota.
         expr: |-
           # starts
-          # The file has almost reached the quota.
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             last_over_time(etcd_mvcc_db_total_size_in_bytes[3m]) / (last_over_time(etcd_server_quota_backend_bytes[3m]) > 0) > 0.95
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
@@ -58,14 +59,29 @@ groups:
           runbook_url: ${runbook_url}
           dashboard_url: ${native_dashboard}
 
-      # The minimum applies to the space that a defragmentation would free: small
+      # The free space of a fragmented file. The minimum applies to that space: small
       # databases do not matter, and a large file may be nearly empty.
+      - record: etcd_server:db_fragmented_bytes
+        expr: >-
+          max by (cluster, job, via, instance, pod, member) (
+            (last_over_time(etcd_mvcc_db_total_size_in_bytes[5m]) - last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[5m]) > 200 * 1024 * 1024)
+            > last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[5m])
+          )
+
+      # The free space comes back with each compaction, so the alert ends only when the file shrinks,
+      # or has not been fragmented for a day.
       - alert: EtcdServerDatabaseFragmented
+        # Fires when over half of the database file, and over 200 MiB, is free space.
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
-            (last_over_time(etcd_mvcc_db_total_size_in_bytes[5m]) - last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[5m]) > 200 * 1024 * 1024)
-            and 1 - last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[5m]) / last_over_time(etcd_mvcc_db_total_size_in_bytes[5m]) > 0.5
+            etcd_server:db_fragmented_bytes
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+          or max by (cluster, via, instance, pod, member) (label_replace(label_join(
+            last_over_time(etcd_mvcc_db_total_size_in_bytes[5m]) - last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[5m])
+            and on (cluster, job, instance) last_over_time(etcd_server:db_fragmented_bytes[1d])
+            unless resets(etcd_mvcc_db_total_size_in_bytes[10m]) > 0
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+          and on (cluster, via, instance, pod, member) ALERTS{alertname="EtcdServerDatabaseFragmented",alertstate="firing"}
         for: 30m
         labels: {severity: info, origin: native, kind: database_fragmented, type: disk_usage}
         annotations:
@@ -82,10 +98,13 @@ groups:
       # Since etcd 3.6, etcd_debugging_server_alarms goes up each time an alarm is
       # raised, once for every write in flight, but down by only one when it is
       # disarmed. So it stays above 0 until the member restarts, and then it is gone
-      # even if the alarm is still active. To tell whether an alarm is over, this
-      # records the number of puts at the time the count last rose, or at the last
-      # restart. The first rise is missed if Prometheus stores its scrape between the
-      # evaluations of this rule and the next.
+      # even if the alarm is still active.
+      - record: etcd_server:alarms
+        expr: sum by (cluster, job, instance) (etcd_debugging_server_alarms)
+
+      # To tell whether an alarm is over, this records the number of puts at the time the count
+      # last rose, or at the last restart. The offset selects the count of the previous evaluation.
+      # That count is recorded first, so that a scrape between the two rules cannot hide a rise.
       - record: etcd_server:puts_at_alarm
         expr: |-
           (
@@ -96,7 +115,7 @@ groups:
                 sum by (cluster, job, instance) (etcd_debugging_server_alarms)
                 unless on (cluster, job, instance)
                   sum by (cluster, job, instance) (etcd_debugging_server_alarms)
-                  <= max by (cluster, job, instance) (last_over_time(etcd_server:alarms[1h]))
+                  <= max by (cluster, job, instance) (last_over_time(etcd_server:alarms[1h] offset 1ms))
               )
             )
             # A restart has reset the number of puts.
@@ -107,8 +126,6 @@ groups:
             or max by (cluster, job, instance) (etcd_mvcc_put_total)
           )
           and on (cluster, job, instance) sum by (cluster, job, instance) (etcd_debugging_server_alarms) > 0
-      - record: etcd_server:alarms
-        expr: sum by (cluster, job, instance) (etcd_debugging_server_alarms)
 
       # Within one process, the alarm count falls only when the alarm is disarmed, and rises again if
       # the alarm is raised again. This records the count that remains after a fall.
@@ -140,6 +157,7 @@ groups:
 
       # Tested in rules/tests/native_space.yml and native_space_alarms.yml.
       - alert: EtcdServerAlarmActive
+        # Fires when a member reports an alarm, and nothing shows that it was disarmed.
         expr: |-
           # starts
           (
@@ -175,14 +193,17 @@ groups:
           runbook_url: ${runbook_url}
           dashboard_url: ${native_dashboard}
 
-      # Every member applies every put, so all of them have the same keys.
+      # Every member applies every put, so all of them have the same keys. Deleted keys count until
+      # they are compacted, so keep_firing_for bridges the dip after an hourly compaction.
       - alert: EtcdServerKeysGrowth
+        # Fires when there are over 100000 keys, more than twice as many as a day ago.
         expr: >-
           max by (cluster, via) (label_replace(label_join(
             last_over_time(etcd_debugging_mvcc_keys_total[5m]) > 100000
             and last_over_time(etcd_debugging_mvcc_keys_total[5m]) > 2 * last_over_time(etcd_debugging_mvcc_keys_total[3m] offset 1d)
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
         for: 30m
+        keep_firing_for: 1h
         labels: {severity: info, origin: native, kind: keys_growth, type: disk_usage}
         annotations:
           summary: 'The number of keys in etcd cluster {{ $labels.cluster }} has doubled within a day.'
@@ -199,12 +220,12 @@ groups:
       # can exceed that number. The increase since the start shows a slow leak, and that of a day
       # survives a restart.
       - alert: EtcdServerLeaseExplosion
+        # Fires when leases granted minus revoked, since a restart or in a day, exceed `leases`.
         expr: >-
           max by (cluster, via) (label_replace(label_join(
             (
               last_over_time(etcd_debugging_lease_granted_total[3m]) - last_over_time(etcd_debugging_lease_revoked_total[3m])
-              > increase(etcd_debugging_lease_granted_total[1d]) - increase(etcd_debugging_lease_revoked_total[1d])
-              or increase(etcd_debugging_lease_granted_total[1d]) - increase(etcd_debugging_lease_revoked_total[1d])
+              or label_replace(increase(etcd_debugging_lease_granted_total[1d]) - increase(etcd_debugging_lease_revoked_total[1d]), "across", "restarts", "", "")
             ) > 100000
           , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
         for: 15m
@@ -223,6 +244,7 @@ groups:
       # Never sent to anyone. Alertmanager uses it to mute other alerts for the
       # member, which does not respond until it is finished.
       - alert: EtcdServerDefragRunning
+        # Fires when a member is being defragmented.
         expr: >-
           max by (cluster, via, instance, pod, member) (label_replace(label_join(
             etcd_disk_defrag_inflight
