@@ -14,8 +14,8 @@ const probeLimit = 150 * time.Millisecond
 
 func TestProbeMetricsAreRecordedAndDeleted(t *testing.T) {
 	p := NewProbes()
-	p.Record("prod", "m1", "read_linearizable", 3*time.Millisecond, probeLimit, "")
-	p.Record("prod", "m1", "read_linearizable", 700*time.Millisecond, probeLimit, "")
+	p.Record("prod", "m1", "read_linearizable", probeLimit, probeLimit, "")
+	p.Record("prod", "m1", "read_linearizable", probeLimit+time.Millisecond, probeLimit, "")
 	p.Record("prod", "m1", "read_linearizable", 0, probeLimit, cluster.ReasonRefused)
 	p.Record("prod", "m1", "read_linearizable", 0, probeLimit, cluster.ReasonRefused)
 	p.Record("prod", "m2", "write", time.Millisecond, probeLimit, "")
@@ -24,6 +24,8 @@ func TestProbeMetricsAreRecordedAndDeleted(t *testing.T) {
 	want := map[string]float64{
 		"duration prod m1 read_linearizable":       2,
 		"answered prod m1 read_linearizable":       2,
+		"slow prod m1 read_linearizable":           1,
+		"slow prod m2 write":                       0,
 		"errors prod m1 read_linearizable timeout": 0, // starts at 0, so that rate() sees the first error
 		"errors prod m1 read_linearizable refused": 2,
 		"duration prod m2 write":                   1,
@@ -56,10 +58,11 @@ func TestProbeMetricsAreRecordedAndDeleted(t *testing.T) {
 	p.Record("prod", "m1", "read_linearizable", time.Millisecond, probeLimit, "")
 	want["duration prod m1 read_linearizable"] = 1
 	want["answered prod m1 read_linearizable"] = 1
+	want["slow prod m1 read_linearizable"] = 0
 	want["errors prod m1 read_linearizable timeout"] = 0
 	compare("observed again")
 
-	// A timeout has a latency, but no answer.
+	// A timeout has a latency, but no answer, and so is not slow either.
 	p.Record("prod", "m2", "write", 5*time.Second, probeLimit, cluster.ReasonTimeout)
 	want["errors prod m2 write timeout"] = 1
 	want["duration prod m2 write"] = 2
@@ -78,7 +81,9 @@ func probesOf(t *testing.T, p *Probes) map[string]float64 {
 
 	got := map[string]float64{}
 	for _, f := range s.sortedFamilies() {
-		kind := map[string]string{probeDuration.name: "duration", probesAnswered.name: "answered", probeErrors.name: "errors"}[f.GetName()]
+		kind := map[string]string{
+			probeDuration.name: "duration", probesAnswered.name: "answered", probesSlow.name: "slow", probeErrors.name: "errors",
+		}[f.GetName()]
 		for _, m := range f.GetMetric() {
 			n := m.GetCounter().GetValue() + float64(m.GetHistogram().GetSampleCount())
 			got[strings.Join(append([]string{kind}, labelValues(m)...), " ")] = n

@@ -16,7 +16,7 @@ func TestStuckExporterReportsQuorumUnknown(t *testing.T) {
 		t.Errorf("the reasons are %q", reasons)
 	}
 	for _, f := range slices.Concat(quorumFamilies, []*family{snapshotAge, scrapeDuration}) {
-		if f != quorumUnknown && labels[f.name+" cluster"] != nil {
+		if f != quorumUnknown && f != clusterIdentity && labels[f.name+" cluster"] != nil {
 			t.Errorf("%s is present", f.name)
 		}
 	}

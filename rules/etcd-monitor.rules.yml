@@ -1038,7 +1038,9 @@ groups:
       # The quotient comes first, so that the larger quota of another cluster with the same name cannot hide a full database.
       - record: etcd_monitor:db_quota_ratio
         expr: >-
-          max by (cluster, member) (last_over_time(etcd_monitor_member_db_size_bytes[3m]) / last_over_time(etcd_monitor_member_db_quota_bytes[3m]))
+          max by (cluster, member) (
+            last_over_time(etcd_monitor_member_db_size_bytes[3m]) / max without (source) (last_over_time(etcd_monitor_member_db_quota_bytes[3m]))
+          )
 
       # etcd raises NOSPACE by the size of the whole file, not by the part in use.
       # Without a quota the exporter reports +Inf, and the ratio is 0.
@@ -1156,15 +1158,22 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseResourceLarge.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-      # The minimum applies to the space that a defragmentation would free, not to
-      # the space in use: a large, nearly empty file is exactly the case that
-      # matters.
+      # The minimum applies to the space that a defragmentation would free, not to the space in use: a large,
+      # nearly empty file is exactly the case that matters.
+      - record: etcd_monitor:db_fragmented_bytes
+        expr: (etcd_monitor:db_size_bytes - etcd_monitor:db_in_use_bytes > 209715200) > etcd_monitor:db_in_use_bytes
+
+      # The free space comes back with each compaction, so the alert ends only when the file shrinks,
+      # or has not been fragmented for a day.
       - alert: EtcdDatabaseFragmented
         # Fires when more than half of the file, and more than 200 MiB, is free.
         expr: >-
-          etcd_monitor:db_size_bytes - on (cluster, member) etcd_monitor:db_in_use_bytes > 209715200
-          and on (cluster, member)
-          etcd_monitor:db_in_use_bytes / on (cluster, member) etcd_monitor:db_size_bytes < 0.5
+          max by (cluster, member) (
+            etcd_monitor:db_fragmented_bytes
+            or etcd_monitor:db_size_bytes - etcd_monitor:db_in_use_bytes
+            and on (cluster, member) ALERTS{alertname="EtcdDatabaseFragmented",alertstate="firing"}
+            and last_over_time(etcd_monitor:db_fragmented_bytes[1d]) unless resets(etcd_monitor:db_size_bytes[10m]) > 0
+          )
         for: 30m
         labels: {severity: info, origin: exporter, kind: database_fragmented, type: disk_usage}
         annotations:
@@ -1200,6 +1209,49 @@ groups:
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCompactionStalled.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+
+  # Growth over hours.
+  - name: etcd-monitor-growth-trends
+    interval: 1m
+    rules:
+      # Slow growth: the fraction of the quota that the data will take in a day if that is over 1,
+      # otherwise 0. The conditions exclude a cluster that was just filled.
+      # Tested in rules/tests/exporter_all_history.yml and exporter_all_mixin.yml.
+      - record: etcd_monitor:db_overflow_ratio
+        expr: |-
+          (
+            # The trends over two and six hours both exceed the quota.
+            predict_linear(etcd_monitor:db_in_use_bytes[2h], 86400) / last_over_time(etcd_monitor:db_quota_bytes[5m]) > 1
+            and predict_linear(etcd_monitor:db_in_use_bytes[6h], 86400) > last_over_time(etcd_monitor:db_quota_bytes[5m])
+            # There are three hours of history, and enough data.
+            and last_over_time(etcd_monitor:db_in_use_bytes[10m] offset 3h)
+            and etcd_monitor:db_in_use_bytes > 0.3 * etcd_monitor:db_quota_bytes
+            # If the file is smaller than the data was, the trend predates a repair.
+            unless etcd_monitor:db_size_bytes < 0.9 * max_over_time(etcd_monitor:db_in_use_bytes[2h])
+          )
+          or 0 * etcd_monitor:db_in_use_bytes
+
+      # Slow growth that has lasted for half an hour.
+      - record: etcd_monitor:db_slow_growth
+        expr: |-
+          min_over_time(etcd_monitor:db_overflow_ratio[30m1s]) > 0
+          # It is ignored if one burst explains it.
+          unless max_over_time(etcd_monitor:db_data_burst_ratio[2h])
+            > 0.9 * (max_over_time(etcd_monitor:db_data_ratio[2h]) - min_over_time(etcd_monitor:db_data_ratio[6h]))
+          # Below half the quota, it is ignored after any large burst.
+          unless (max_over_time(etcd_monitor:db_data_burst_ratio[2h]) > 0.03 and etcd_monitor:db_in_use_bytes < etcd_monitor:db_quota_bytes / 2)
+
+      # Most of the growth was compacted away. The file keeps its size, so it still yields a forecast.
+      # Tested in rules/tests/exporter_growth_filling.yml.
+      - record: etcd_monitor:db_growth_compacted
+        expr: |-
+          etcd_monitor:db_in_use_bytes < 0.9 * max_over_time(etcd_monitor:db_in_use_bytes[2h])
+          and etcd_monitor:db_in_use_bytes < (min_over_time(etcd_monitor:db_in_use_bytes[2h]) + etcd_monitor:db_size_bytes) / 2
+          # The quota applies to the file.
+          and etcd_monitor:db_quota_ratio <= 0.95
+          # Regular batches have been leaving more and more data behind.
+          unless min_over_time(etcd_monitor:db_in_use_bytes[2h]) - min_over_time(etcd_monitor:db_in_use_bytes[6h])
+            > (etcd_monitor:db_quota_bytes - etcd_monitor:db_in_use_bytes) / 48
 
   # When the database will reach its quota.
   - name: etcd-monitor-growth
@@ -1372,48 +1424,6 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
-  # Growth over hours.
-  - name: etcd-monitor-growth-trends
-    interval: 1m
-    rules:
-      # Slow growth: the fraction of the quota that the data will take in a day if that is over 1,
-      # otherwise 0. The conditions exclude a cluster that was just filled.
-      # Tested in rules/tests/exporter_all_history.yml and exporter_all_mixin.yml.
-      - record: etcd_monitor:db_overflow_ratio
-        expr: |-
-          (
-            # The trends over two and six hours both exceed the quota.
-            predict_linear(etcd_monitor:db_in_use_bytes[2h], 86400) / last_over_time(etcd_monitor:db_quota_bytes[5m]) > 1
-            and predict_linear(etcd_monitor:db_in_use_bytes[6h], 86400) > last_over_time(etcd_monitor:db_quota_bytes[5m])
-            # There are three hours of history, and enough data.
-            and last_over_time(etcd_monitor:db_in_use_bytes[10m] offset 3h)
-            and etcd_monitor:db_data_ratio > 0.3
-            # If the file is smaller than the data was, the trend predates a repair.
-            unless etcd_monitor:db_size_bytes < 0.9 * max_over_time(etcd_monitor:db_in_use_bytes[2h])
-          )
-          or 0 * etcd_monitor:db_data_ratio
-
-      # Slow growth that has lasted for half an hour.
-      - record: etcd_monitor:db_slow_growth
-        expr: |-
-          min_over_time(etcd_monitor:db_overflow_ratio[30m1s]) > 0
-          # It is ignored if one burst explains it.
-          unless max_over_time(etcd_monitor:db_data_burst_ratio[2h])
-            > 0.9 * (max_over_time(etcd_monitor:db_data_ratio[2h]) - min_over_time(etcd_monitor:db_data_ratio[6h]))
-          # Below half the quota, it is ignored after any large burst.
-          unless (max_over_time(etcd_monitor:db_data_burst_ratio[2h]) > 0.03 and etcd_monitor:db_data_ratio < 0.5)
-
-      # Most of the growth was compacted away. The file keeps its size, so it still yields a forecast.
-      # Tested in rules/tests/exporter_growth_filling.yml.
-      - record: etcd_monitor:db_growth_compacted
-        expr: |-
-          etcd_monitor:db_data_ratio < 0.9 * max_over_time(etcd_monitor:db_data_ratio[2h])
-          and etcd_monitor:db_data_ratio < (min_over_time(etcd_monitor:db_data_ratio[2h]) + etcd_monitor:db_file_ratio) / 2
-          # The quota applies to the file.
-          and etcd_monitor:db_file_ratio <= 0.95
-          # Regular batches have been leaving more and more data behind.
-          unless min_over_time(etcd_monitor:db_data_ratio[2h]) - min_over_time(etcd_monitor:db_data_ratio[6h]) > (1 - etcd_monitor:db_data_ratio) / 48
-
   # Certificates that endpoints present, and the exporter's own. The limits leave
   # time first for automatic renewal, then for a person to step in.
   - name: etcd-monitor-certificates
@@ -1518,7 +1528,7 @@ groups:
       - record: etcd_monitor:first_snapshot_awaited_timestamp_seconds
         expr: >-
           (
-            -Inf * group by (cluster) (etcd_monitor_snapshots > 0 or ALERTS{alertname="EtcdSnapshotNeverTaken",alertstate="firing"})
+            -Inf * group by (cluster) (etcd_monitor_snapshots > 0 or ALERTS{alertname="EtcdSnapshotNeverTaken",alertstate="firing"} offset 1ms)
             or min by (cluster) (last_over_time(etcd_monitor:first_snapshot_awaited_timestamp_seconds[1d]))
             or time() * group by (cluster) (etcd_monitor_snapshots)
           )
@@ -1803,6 +1813,15 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLatencySLOBurn.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
+  # Probes over hours.
+  - name: etcd-monitor-probes-trends
+    interval: 1m
+    rules:
+      - record: etcd_monitor:probes_bad:ratio6h
+        expr: >-
+          quantile by (cluster, op) (0.5,
+          sum_over_time(etcd_monitor:probes_bad:rate5m[6h]) / sum_over_time(etcd_monitor:probes:rate5m[6h]))
+
       # An outage that had its own alert stays in the long windows after its repair. It
       # counts only if the failures go on. A single restart of each member does not count either.
       - alert: EtcdLatencySLOBurn
@@ -1834,15 +1853,6 @@ groups:
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLatencySLOBurn.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-  # Probes over hours.
-  - name: etcd-monitor-probes-trends
-    interval: 1m
-    rules:
-      - record: etcd_monitor:probes_bad:ratio6h
-        expr: >-
-          quantile by (cluster, op) (0.5,
-          sum_over_time(etcd_monitor:probes_bad:rate5m[6h]) / sum_over_time(etcd_monitor:probes:rate5m[6h]))
 
   # The following groups use the digest: the members' own metrics, as passed on by
   # the exporter. With --no-collector.digest these rules stay silent;
@@ -2290,6 +2300,18 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
 
+  # Requests over hours.
+  - name: etcd-monitor-requests-trends
+    interval: 1m
+    rules:
+      # 5 % of the error budget in six hours, or 10 % in a day.
+      - record: etcd_monitor:grpc_errors:slow_burn
+        expr: >-
+          sum_over_time(etcd_monitor:grpc_errors:rate5m[6h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[6h]) > 6 * 0.001
+          and sum_over_time(etcd_monitor:grpc_errors:rate5m[30m]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[30m]) > 6 * 0.001
+          or sum_over_time(etcd_monitor:grpc_errors:rate5m[1d]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[1d]) > 3 * 0.001
+          and sum_over_time(etcd_monitor:grpc_errors:rate5m[2h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[2h]) > 3 * 0.001
+
       # An outage that had its own alert stays in the long windows after its repair. It
       # counts only if the failures go on.
       - alert: EtcdGRPCErrorsSlowBurn
@@ -2314,18 +2336,6 @@ groups:
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorsSlowBurn.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-  # Requests over hours.
-  - name: etcd-monitor-requests-trends
-    interval: 1m
-    rules:
-      # 5 % of the error budget in six hours, or 10 % in a day.
-      - record: etcd_monitor:grpc_errors:slow_burn
-        expr: >-
-          sum_over_time(etcd_monitor:grpc_errors:rate5m[6h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[6h]) > 6 * 0.001
-          and sum_over_time(etcd_monitor:grpc_errors:rate5m[30m]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[30m]) > 6 * 0.001
-          or sum_over_time(etcd_monitor:grpc_errors:rate5m[1d]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[1d]) > 3 * 0.001
-          and sum_over_time(etcd_monitor:grpc_errors:rate5m[2h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[2h]) > 3 * 0.001
 
   # Slow writes of real clients, which etcd measures since 3.7, or with --metrics=extensive. They are
   # counted, because a client that waits for each slow write sends too few for a percentile.
@@ -2380,6 +2390,7 @@ groups:
 
   # Resources that a member uses, and clients that use up too many.
   - name: etcd-monitor-resources
+    interval: 1m
     rules:
       - record: etcd_monitor:watchers
         expr: max by (cluster, member) (last_over_time(etcd_monitor_member_watchers[3m]))
@@ -2492,6 +2503,35 @@ groups:
       - record: etcd_monitor:cluster_watchers
         expr: sum by (cluster) (etcd_monitor:watchers)
 
+      # The mean of a whole day has no daily rhythm, and little noise.
+      - record: etcd_monitor:cluster_watchers:avg1d
+        expr: avg_over_time(etcd_monitor:cluster_watchers[1d])
+
+      - record: etcd_monitor:cluster_watchers:delta1d
+        expr: etcd_monitor:cluster_watchers:avg1d - last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 1d)
+
+      - record: etcd_monitor:cluster_watchers:delta3d
+        expr: etcd_monitor:cluster_watchers:avg1d - last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 3d)
+
+      # A rollout raises the mean on two days at most, so each of the last three days must have added
+      # a sixth of their total growth. The comparison with last week rules out a weekly rhythm.
+      - record: etcd_monitor:watchers_growing
+        expr: >-
+          etcd_monitor:cluster_watchers:delta3d > 0.015 * etcd_monitor:cluster_watchers:avg1d
+          and etcd_monitor:cluster_watchers:delta1d > etcd_monitor:cluster_watchers:delta3d / 6
+          and last_over_time(etcd_monitor:cluster_watchers:delta1d[1h] offset 1d) > etcd_monitor:cluster_watchers:delta3d / 6
+          and last_over_time(etcd_monitor:cluster_watchers:delta1d[1h] offset 2d) > etcd_monitor:cluster_watchers:delta3d / 6
+          and etcd_monitor:cluster_watchers:avg1d > 1.05 * (
+            last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 7d)
+            or last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 3d)
+          )
+
+      # The mean shows that the growth has stopped, but the current number shows a repair much sooner.
+      - record: etcd_monitor:watchers_settled
+        expr: >-
+          etcd_monitor:cluster_watchers:avg1d < 1.003 * last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 2d)
+          or etcd_monitor:cluster_watchers < min_over_time(etcd_monitor:cluster_watchers[1h] offset 2d)
+
       # A slow leak stays near the limits for days, so the alert holds itself until the number
       # has settled. keep_firing_for bridges the restart of a member.
       - alert: EtcdWatcherLeak
@@ -2543,39 +2583,6 @@ groups:
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaseExplosion.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-
-  # Watchers over days.
-  - name: etcd-monitor-resources-trends
-    interval: 1m
-    rules:
-      # The mean of a whole day has no daily rhythm, and little noise.
-      - record: etcd_monitor:cluster_watchers:avg1d
-        expr: avg_over_time(etcd_monitor:cluster_watchers[1d])
-
-      - record: etcd_monitor:cluster_watchers:delta1d
-        expr: etcd_monitor:cluster_watchers:avg1d - last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 1d)
-
-      - record: etcd_monitor:cluster_watchers:delta3d
-        expr: etcd_monitor:cluster_watchers:avg1d - last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 3d)
-
-      # A rollout raises the mean on two days at most, so each of the last three days must have added
-      # a sixth of their total growth. The comparison with last week rules out a weekly rhythm.
-      - record: etcd_monitor:watchers_growing
-        expr: >-
-          etcd_monitor:cluster_watchers:delta3d > 0.015 * etcd_monitor:cluster_watchers:avg1d
-          and etcd_monitor:cluster_watchers:delta1d > etcd_monitor:cluster_watchers:delta3d / 6
-          and last_over_time(etcd_monitor:cluster_watchers:delta1d[1h] offset 1d) > etcd_monitor:cluster_watchers:delta3d / 6
-          and last_over_time(etcd_monitor:cluster_watchers:delta1d[1h] offset 2d) > etcd_monitor:cluster_watchers:delta3d / 6
-          and etcd_monitor:cluster_watchers:avg1d > 1.05 * (
-            last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 7d)
-            or last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 3d)
-          )
-
-      # The mean shows that the growth has stopped, but the current number shows a repair much sooner.
-      - record: etcd_monitor:watchers_settled
-        expr: >-
-          etcd_monitor:cluster_watchers:avg1d < 1.003 * last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 2d)
-          or etcd_monitor:cluster_watchers < min_over_time(etcd_monitor:cluster_watchers[1h] offset 2d)
 
   # Results of `etcd-monitor benchmark`, from a Pushgateway that is scraped with
   # honor_labels. Their label `type` names the benchmark. It is renamed to
@@ -2833,7 +2840,7 @@ groups:
             or etcd_monitor_member_partition_suspected == 1
             or etcd_monitor_member_digest_error{reason!="wrong_member"} == 1
             # It has an alert, and its cluster cannot be measured.
-            or ALERTS{alertname=~"EtcdMemberDataDiffers|EtcdDatabaseFillingUp|EtcdWALFsyncSlow",member!=""}
+            or ALERTS{alertname=~"EtcdMemberDataDiffers|EtcdDatabaseFillingUp|EtcdWALFsyncSlow"}
             and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor_cluster_has_quorum == 0)
           )
 

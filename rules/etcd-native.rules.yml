@@ -1232,6 +1232,10 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
+  # Requests over hours.
+  - name: etcd-native-requests-trends
+    interval: 1m
+    rules:
       # 5 % of the error budget in six hours, or 10 % in a day, if requests have been recorded for
       # that long.
       - record: etcd_server:grpc_errors:slow_burn
@@ -1667,6 +1671,27 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerKeysGrowth.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
+      # Never sent to anyone. Alertmanager uses it to mute other alerts for the
+      # member, which does not respond until it is finished.
+      - alert: EtcdServerDefragRunning
+        # Fires when a member is being defragmented.
+        expr: >-
+          max by (cluster, via, instance, pod, member) (label_replace(label_join(
+            etcd_disk_defrag_inflight
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")) == 1
+        labels: {severity: none, origin: native, kind: defrag_running, type: disk_usage}
+        annotations:
+          summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is being defragmented.'
+          description: >-
+            {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} will not respond until its
+            defragmentation has finished.
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDefragRunning.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+
+  # Leases over a day.
+  - name: etcd-native-leases
+    interval: 1m
+    rules:
       # An expired lease is revoked on every member, so the revocations already
       # include the expired leases. etcd does not report how many leases it has, but no increase
       # can exceed that number. The increase since the start shows a slow leak, and that of a day
@@ -1691,23 +1716,6 @@ groups:
           command: etcd-monitor ctl --local lease list | head -1
           run_on: any etcd host in {{ $labels.cluster }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaseExplosion.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-
-      # Never sent to anyone. Alertmanager uses it to mute other alerts for the
-      # member, which does not respond until it is finished.
-      - alert: EtcdServerDefragRunning
-        # Fires when a member is being defragmented.
-        expr: >-
-          max by (cluster, via, instance, pod, member) (label_replace(label_join(
-            etcd_disk_defrag_inflight
-          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")) == 1
-        labels: {severity: none, origin: native, kind: defrag_running, type: disk_usage}
-        annotations:
-          summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is being defragmented.'
-          description: >-
-            {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} will not respond until its
-            defragmentation has finished.
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDefragRunning.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
   # When the database will reach its quota.
@@ -1913,6 +1921,7 @@ groups:
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
 
   - name: etcd-native-resources
+    interval: 1m
     rules:
       - alert: EtcdServerFileDescriptorsNearLimit
         # Fires when a member uses over 80% of its file descriptors.

@@ -27,7 +27,7 @@ groups:
       - record: etcd_monitor:first_snapshot_awaited_timestamp_seconds
         expr: >-
           (
-            -Inf * group by (cluster) (etcd_monitor_snapshots > 0 or ALERTS{alertname="EtcdSnapshotNeverTaken",alertstate="firing"})
+            -Inf * group by (cluster) (etcd_monitor_snapshots > 0 or ALERTS{alertname="EtcdSnapshotNeverTaken",alertstate="firing"} offset 1ms)
             or min by (cluster) (last_over_time(etcd_monitor:first_snapshot_awaited_timestamp_seconds[1d]))
             or time() * group by (cluster) (etcd_monitor_snapshots)
           )

@@ -1,4 +1,47 @@
 groups:
+  # Growth over hours.
+  - name: etcd-monitor-growth-trends
+    interval: 1m
+    rules:
+      # Slow growth: the fraction of the quota that the data will take in a day if that is over 1,
+      # otherwise 0. The conditions exclude a cluster that was just filled.
+      # Tested in rules/tests/exporter_all_history.yml and exporter_all_mixin.yml.
+      - record: etcd_monitor:db_overflow_ratio
+        expr: |-
+          (
+            # The trends over two and six hours both exceed the quota.
+            predict_linear(etcd_monitor:db_in_use_bytes[2h], 86400) / last_over_time(etcd_monitor:db_quota_bytes[5m]) > 1
+            and predict_linear(etcd_monitor:db_in_use_bytes[6h], 86400) > last_over_time(etcd_monitor:db_quota_bytes[5m])
+            # There are three hours of history, and enough data.
+            and last_over_time(etcd_monitor:db_in_use_bytes[10m] offset 3h)
+            and etcd_monitor:db_in_use_bytes > 0.3 * etcd_monitor:db_quota_bytes
+            # If the file is smaller than the data was, the trend predates a repair.
+            unless etcd_monitor:db_size_bytes < 0.9 * max_over_time(etcd_monitor:db_in_use_bytes[2h])
+          )
+          or 0 * etcd_monitor:db_in_use_bytes
+
+      # Slow growth that has lasted for half an hour.
+      - record: etcd_monitor:db_slow_growth
+        expr: |-
+          min_over_time(etcd_monitor:db_overflow_ratio[30m1s]) > 0
+          # It is ignored if one burst explains it.
+          unless max_over_time(etcd_monitor:db_data_burst_ratio[2h])
+            > 0.9 * (max_over_time(etcd_monitor:db_data_ratio[2h]) - min_over_time(etcd_monitor:db_data_ratio[6h]))
+          # Below half the quota, it is ignored after any large burst.
+          unless (max_over_time(etcd_monitor:db_data_burst_ratio[2h]) > 0.03 and etcd_monitor:db_in_use_bytes < etcd_monitor:db_quota_bytes / 2)
+
+      # Most of the growth was compacted away. The file keeps its size, so it still yields a forecast.
+      # Tested in rules/tests/exporter_growth_filling.yml.
+      - record: etcd_monitor:db_growth_compacted
+        expr: |-
+          etcd_monitor:db_in_use_bytes < 0.9 * max_over_time(etcd_monitor:db_in_use_bytes[2h])
+          and etcd_monitor:db_in_use_bytes < (min_over_time(etcd_monitor:db_in_use_bytes[2h]) + etcd_monitor:db_size_bytes) / 2
+          # The quota applies to the file.
+          and etcd_monitor:db_quota_ratio <= 0.95
+          # Regular batches have been leaving more and more data behind.
+          unless min_over_time(etcd_monitor:db_in_use_bytes[2h]) - min_over_time(etcd_monitor:db_in_use_bytes[6h])
+            > (etcd_monitor:db_quota_bytes - etcd_monitor:db_in_use_bytes) / 48
+
   # When the database will reach its quota.
   - name: etcd-monitor-growth
     rules:
@@ -167,45 +210,3 @@ groups:
           run_on: the exporter's host, as root
           runbook_url: ${runbook_url}
           dashboard_url: ${cluster_dashboard}
-
-  # Growth over hours.
-  - name: etcd-monitor-growth-trends
-    interval: 1m
-    rules:
-      # Slow growth: the fraction of the quota that the data will take in a day if that is over 1,
-      # otherwise 0. The conditions exclude a cluster that was just filled.
-      # Tested in rules/tests/exporter_all_history.yml and exporter_all_mixin.yml.
-      - record: etcd_monitor:db_overflow_ratio
-        expr: |-
-          (
-            # The trends over two and six hours both exceed the quota.
-            predict_linear(etcd_monitor:db_in_use_bytes[2h], 86400) / last_over_time(etcd_monitor:db_quota_bytes[5m]) > 1
-            and predict_linear(etcd_monitor:db_in_use_bytes[6h], 86400) > last_over_time(etcd_monitor:db_quota_bytes[5m])
-            # There are three hours of history, and enough data.
-            and last_over_time(etcd_monitor:db_in_use_bytes[10m] offset 3h)
-            and etcd_monitor:db_data_ratio > 0.3
-            # If the file is smaller than the data was, the trend predates a repair.
-            unless etcd_monitor:db_size_bytes < 0.9 * max_over_time(etcd_monitor:db_in_use_bytes[2h])
-          )
-          or 0 * etcd_monitor:db_data_ratio
-
-      # Slow growth that has lasted for half an hour.
-      - record: etcd_monitor:db_slow_growth
-        expr: |-
-          min_over_time(etcd_monitor:db_overflow_ratio[30m1s]) > 0
-          # It is ignored if one burst explains it.
-          unless max_over_time(etcd_monitor:db_data_burst_ratio[2h])
-            > 0.9 * (max_over_time(etcd_monitor:db_data_ratio[2h]) - min_over_time(etcd_monitor:db_data_ratio[6h]))
-          # Below half the quota, it is ignored after any large burst.
-          unless (max_over_time(etcd_monitor:db_data_burst_ratio[2h]) > 0.03 and etcd_monitor:db_data_ratio < 0.5)
-
-      # Most of the growth was compacted away. The file keeps its size, so it still yields a forecast.
-      # Tested in rules/tests/exporter_growth_filling.yml.
-      - record: etcd_monitor:db_growth_compacted
-        expr: |-
-          etcd_monitor:db_data_ratio < 0.9 * max_over_time(etcd_monitor:db_data_ratio[2h])
-          and etcd_monitor:db_data_ratio < (min_over_time(etcd_monitor:db_data_ratio[2h]) + etcd_monitor:db_file_ratio) / 2
-          # The quota applies to the file.
-          and etcd_monitor:db_file_ratio <= 0.95
-          # Regular batches have been leaving more and more data behind.
-          unless min_over_time(etcd_monitor:db_data_ratio[2h]) - min_over_time(etcd_monitor:db_data_ratio[6h]) > (1 - etcd_monitor:db_data_ratio) / 48

@@ -181,6 +181,15 @@ groups:
           runbook_url: ${runbook_url}
           dashboard_url: ${cluster_dashboard}
 
+  # Probes over hours.
+  - name: etcd-monitor-probes-trends
+    interval: 1m
+    rules:
+      - record: etcd_monitor:probes_bad:ratio6h
+        expr: >-
+          quantile by (cluster, op) (0.5,
+          sum_over_time(etcd_monitor:probes_bad:rate5m[6h]) / sum_over_time(etcd_monitor:probes:rate5m[6h]))
+
       # An outage that had its own alert stays in the long windows after its repair. It
       # counts only if the failures go on. A single restart of each member does not count either.
       - alert: EtcdLatencySLOBurn
@@ -211,12 +220,3 @@ groups:
           run_on: the exporter's host, as root
           runbook_url: ${runbook_url}
           dashboard_url: ${cluster_dashboard}
-
-  # Probes over hours.
-  - name: etcd-monitor-probes-trends
-    interval: 1m
-    rules:
-      - record: etcd_monitor:probes_bad:ratio6h
-        expr: >-
-          quantile by (cluster, op) (0.5,
-          sum_over_time(etcd_monitor:probes_bad:rate5m[6h]) / sum_over_time(etcd_monitor:probes:rate5m[6h]))

@@ -130,7 +130,7 @@ groups:
             or etcd_monitor_member_partition_suspected == 1
             or etcd_monitor_member_digest_error{reason!="wrong_member"} == 1
             # It has an alert, and its cluster cannot be measured.
-            or ALERTS{alertname=~"EtcdMemberDataDiffers|EtcdDatabaseFillingUp|EtcdWALFsyncSlow",member!=""}
+            or ALERTS{alertname=~"EtcdMemberDataDiffers|EtcdDatabaseFillingUp|EtcdWALFsyncSlow"}
             and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor_cluster_has_quorum == 0)
           )
 

@@ -111,6 +111,18 @@ groups:
           runbook_url: ${runbook_url}
           dashboard_url: ${cluster_dashboard}
 
+  # Requests over hours.
+  - name: etcd-monitor-requests-trends
+    interval: 1m
+    rules:
+      # 5 % of the error budget in six hours, or 10 % in a day.
+      - record: etcd_monitor:grpc_errors:slow_burn
+        expr: >-
+          sum_over_time(etcd_monitor:grpc_errors:rate5m[6h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[6h]) > 6 * 0.001
+          and sum_over_time(etcd_monitor:grpc_errors:rate5m[30m]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[30m]) > 6 * 0.001
+          or sum_over_time(etcd_monitor:grpc_errors:rate5m[1d]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[1d]) > 3 * 0.001
+          and sum_over_time(etcd_monitor:grpc_errors:rate5m[2h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[2h]) > 3 * 0.001
+
       # An outage that had its own alert stays in the long windows after its repair. It
       # counts only if the failures go on.
       - alert: EtcdGRPCErrorsSlowBurn
@@ -135,15 +147,3 @@ groups:
           run_on: the exporter's host, as root
           runbook_url: ${runbook_url}
           dashboard_url: ${cluster_dashboard}
-
-  # Requests over hours.
-  - name: etcd-monitor-requests-trends
-    interval: 1m
-    rules:
-      # 5 % of the error budget in six hours, or 10 % in a day.
-      - record: etcd_monitor:grpc_errors:slow_burn
-        expr: >-
-          sum_over_time(etcd_monitor:grpc_errors:rate5m[6h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[6h]) > 6 * 0.001
-          and sum_over_time(etcd_monitor:grpc_errors:rate5m[30m]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[30m]) > 6 * 0.001
-          or sum_over_time(etcd_monitor:grpc_errors:rate5m[1d]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[1d]) > 3 * 0.001
-          and sum_over_time(etcd_monitor:grpc_errors:rate5m[2h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[2h]) > 3 * 0.001

@@ -1,6 +1,7 @@
 groups:
   # Resources that a member uses, and clients that use up too many.
   - name: etcd-monitor-resources
+    interval: 1m
     rules:
       - record: etcd_monitor:watchers
         expr: max by (cluster, member) (last_over_time(etcd_monitor_member_watchers[3m]))
@@ -111,6 +112,35 @@ groups:
       - record: etcd_monitor:cluster_watchers
         expr: sum by (cluster) (etcd_monitor:watchers)
 
+      # The mean of a whole day has no daily rhythm, and little noise.
+      - record: etcd_monitor:cluster_watchers:avg1d
+        expr: avg_over_time(etcd_monitor:cluster_watchers[1d])
+
+      - record: etcd_monitor:cluster_watchers:delta1d
+        expr: etcd_monitor:cluster_watchers:avg1d - last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 1d)
+
+      - record: etcd_monitor:cluster_watchers:delta3d
+        expr: etcd_monitor:cluster_watchers:avg1d - last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 3d)
+
+      # A rollout raises the mean on two days at most, so each of the last three days must have added
+      # a sixth of their total growth. The comparison with last week rules out a weekly rhythm.
+      - record: etcd_monitor:watchers_growing
+        expr: >-
+          etcd_monitor:cluster_watchers:delta3d > 0.015 * etcd_monitor:cluster_watchers:avg1d
+          and etcd_monitor:cluster_watchers:delta1d > etcd_monitor:cluster_watchers:delta3d / 6
+          and last_over_time(etcd_monitor:cluster_watchers:delta1d[1h] offset 1d) > etcd_monitor:cluster_watchers:delta3d / 6
+          and last_over_time(etcd_monitor:cluster_watchers:delta1d[1h] offset 2d) > etcd_monitor:cluster_watchers:delta3d / 6
+          and etcd_monitor:cluster_watchers:avg1d > 1.05 * (
+            last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 7d)
+            or last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 3d)
+          )
+
+      # The mean shows that the growth has stopped, but the current number shows a repair much sooner.
+      - record: etcd_monitor:watchers_settled
+        expr: >-
+          etcd_monitor:cluster_watchers:avg1d < 1.003 * last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 2d)
+          or etcd_monitor:cluster_watchers < min_over_time(etcd_monitor:cluster_watchers[1h] offset 2d)
+
       # A slow leak stays near the limits for days, so the alert holds itself until the number
       # has settled. keep_firing_for bridges the restart of a member.
       - alert: EtcdWatcherLeak
@@ -162,36 +192,3 @@ groups:
           run_on: the exporter's host, as root
           runbook_url: ${runbook_url}
           dashboard_url: ${cluster_dashboard}
-
-  # Watchers over days.
-  - name: etcd-monitor-resources-trends
-    interval: 1m
-    rules:
-      # The mean of a whole day has no daily rhythm, and little noise.
-      - record: etcd_monitor:cluster_watchers:avg1d
-        expr: avg_over_time(etcd_monitor:cluster_watchers[1d])
-
-      - record: etcd_monitor:cluster_watchers:delta1d
-        expr: etcd_monitor:cluster_watchers:avg1d - last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 1d)
-
-      - record: etcd_monitor:cluster_watchers:delta3d
-        expr: etcd_monitor:cluster_watchers:avg1d - last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 3d)
-
-      # A rollout raises the mean on two days at most, so each of the last three days must have added
-      # a sixth of their total growth. The comparison with last week rules out a weekly rhythm.
-      - record: etcd_monitor:watchers_growing
-        expr: >-
-          etcd_monitor:cluster_watchers:delta3d > 0.015 * etcd_monitor:cluster_watchers:avg1d
-          and etcd_monitor:cluster_watchers:delta1d > etcd_monitor:cluster_watchers:delta3d / 6
-          and last_over_time(etcd_monitor:cluster_watchers:delta1d[1h] offset 1d) > etcd_monitor:cluster_watchers:delta3d / 6
-          and last_over_time(etcd_monitor:cluster_watchers:delta1d[1h] offset 2d) > etcd_monitor:cluster_watchers:delta3d / 6
-          and etcd_monitor:cluster_watchers:avg1d > 1.05 * (
-            last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 7d)
-            or last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 3d)
-          )
-
-      # The mean shows that the growth has stopped, but the current number shows a repair much sooner.
-      - record: etcd_monitor:watchers_settled
-        expr: >-
-          etcd_monitor:cluster_watchers:avg1d < 1.003 * last_over_time(etcd_monitor:cluster_watchers:avg1d[1h] offset 2d)
-          or etcd_monitor:cluster_watchers < min_over_time(etcd_monitor:cluster_watchers[1h] offset 2d)

@@ -17,7 +17,9 @@ groups:
       # The quotient comes first, so that the larger quota of another cluster with the same name cannot hide a full database.
       - record: etcd_monitor:db_quota_ratio
         expr: >-
-          max by (cluster, member) (last_over_time(etcd_monitor_member_db_size_bytes[3m]) / last_over_time(etcd_monitor_member_db_quota_bytes[3m]))
+          max by (cluster, member) (
+            last_over_time(etcd_monitor_member_db_size_bytes[3m]) / max without (source) (last_over_time(etcd_monitor_member_db_quota_bytes[3m]))
+          )
 
       # etcd raises NOSPACE by the size of the whole file, not by the part in use.
       # Without a quota the exporter reports +Inf, and the ratio is 0.
@@ -132,15 +134,22 @@ groups:
           runbook_url: ${runbook_url}
           dashboard_url: ${cluster_dashboard}
 
-      # The minimum applies to the space that a defragmentation would free, not to
-      # the space in use: a large, nearly empty file is exactly the case that
-      # matters.
+      # The minimum applies to the space that a defragmentation would free, not to the space in use: a large,
+      # nearly empty file is exactly the case that matters.
+      - record: etcd_monitor:db_fragmented_bytes
+        expr: (etcd_monitor:db_size_bytes - etcd_monitor:db_in_use_bytes > 209715200) > etcd_monitor:db_in_use_bytes
+
+      # The free space comes back with each compaction, so the alert ends only when the file shrinks,
+      # or has not been fragmented for a day.
       - alert: EtcdDatabaseFragmented
         # Fires when more than half of the file, and more than 200 MiB, is free.
         expr: >-
-          etcd_monitor:db_size_bytes - on (cluster, member) etcd_monitor:db_in_use_bytes > 209715200
-          and on (cluster, member)
-          etcd_monitor:db_in_use_bytes / on (cluster, member) etcd_monitor:db_size_bytes < 0.5
+          max by (cluster, member) (
+            etcd_monitor:db_fragmented_bytes
+            or etcd_monitor:db_size_bytes - etcd_monitor:db_in_use_bytes
+            and on (cluster, member) ALERTS{alertname="EtcdDatabaseFragmented",alertstate="firing"}
+            and last_over_time(etcd_monitor:db_fragmented_bytes[1d]) unless resets(etcd_monitor:db_size_bytes[10m]) > 0
+          )
         for: 30m
         labels: {severity: info, origin: exporter, kind: database_fragmented, type: disk_usage}
         annotations:

@@ -200,6 +200,10 @@ groups:
           runbook_url: ${runbook_url}
           dashboard_url: ${native_dashboard}
 
+  # Requests over hours.
+  - name: etcd-native-requests-trends
+    interval: 1m
+    rules:
       # 5 % of the error budget in six hours, or 10 % in a day, if requests have been recorded for
       # that long.
       - record: etcd_server:grpc_errors:slow_burn

@@ -1,5 +1,6 @@
 groups:
   - name: etcd-native-resources
+    interval: 1m
     rules:
       - alert: EtcdServerFileDescriptorsNearLimit
         # Fires when a member uses over 80% of its file descriptors.

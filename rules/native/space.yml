@@ -215,6 +215,27 @@ groups:
           runbook_url: ${runbook_url}
           dashboard_url: ${native_dashboard}
 
+      # Never sent to anyone. Alertmanager uses it to mute other alerts for the
+      # member, which does not respond until it is finished.
+      - alert: EtcdServerDefragRunning
+        # Fires when a member is being defragmented.
+        expr: >-
+          max by (cluster, via, instance, pod, member) (label_replace(label_join(
+            etcd_disk_defrag_inflight
+          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")) == 1
+        labels: {severity: none, origin: native, kind: defrag_running, type: disk_usage}
+        annotations:
+          summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is being defragmented.'
+          description: >-
+            {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} will not respond until its
+            defragmentation has finished.
+          runbook_url: ${runbook_url}
+          dashboard_url: ${native_dashboard}
+
+  # Leases over a day.
+  - name: etcd-native-leases
+    interval: 1m
+    rules:
       # An expired lease is revoked on every member, so the revocations already
       # include the expired leases. etcd does not report how many leases it has, but no increase
       # can exceed that number. The increase since the start shows a slow leak, and that of a day
@@ -238,22 +259,5 @@ groups:
           resolved: 'Leases were piling up in etcd cluster {{ $labels.cluster }}.'
           command: etcd-monitor ctl --local lease list | head -1
           run_on: any etcd host in {{ $labels.cluster }}, as root
-          runbook_url: ${runbook_url}
-          dashboard_url: ${native_dashboard}
-
-      # Never sent to anyone. Alertmanager uses it to mute other alerts for the
-      # member, which does not respond until it is finished.
-      - alert: EtcdServerDefragRunning
-        # Fires when a member is being defragmented.
-        expr: >-
-          max by (cluster, via, instance, pod, member) (label_replace(label_join(
-            etcd_disk_defrag_inflight
-          , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")) == 1
-        labels: {severity: none, origin: native, kind: defrag_running, type: disk_usage}
-        annotations:
-          summary: 'Member {{ or $labels.member $labels.pod $labels.instance }} of etcd cluster {{ $labels.cluster }} is being defragmented.'
-          description: >-
-            {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.cluster }} will not respond until its
-            defragmentation has finished.
           runbook_url: ${runbook_url}
           dashboard_url: ${native_dashboard}

@@ -9,6 +9,7 @@ tests:
     interval: 1m
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x5 0x90 1x20'}
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x5 stale _x89 1x20'}
       - {series: 'etcd_monitor_member_alarm_active{cluster="prod",member="m1",alarm="NOSPACE",instance="a:8080",job="etcd-monitor"}', values: '1x5 stale _x89 0x20'}
       # Another exporter saw that this one was disarmed.
       - {series: 'etcd_monitor_member_alarm_active{cluster="prod",member="m2",alarm="NOSPACE",instance="a:8080",job="etcd-monitor"}', values: '1 stale'}

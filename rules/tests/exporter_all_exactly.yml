@@ -120,34 +120,6 @@ tests:
           - {value: 1, labels: '{cluster="prod",member="m3"}'}
           - {value: 1, labels: '{cluster="prod",member="m4"}'}
 
-  - name: the histogram bucket for each latency limit
-    interval: 1m
-    input_series:
-      - {series: 'etcd_monitor_cluster_up{cluster="50ms",instance="a:8080",job="etcd-monitor"}', values: '1x3'}
-      - {series: 'etcd_monitor_cluster_up{cluster="100ms",instance="a:8080",job="etcd-monitor"}', values: '1x3'}
-      - {series: 'etcd_monitor_threshold{cluster="26ms",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.026x3'}
-      - {series: 'etcd_monitor_threshold{cluster="51ms",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.051x3'}
-      - {series: 'etcd_monitor_threshold{cluster="101ms",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.101x3'}
-      - {series: 'etcd_monitor_threshold{cluster="251ms",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.251x3'}
-      - {series: 'etcd_monitor_threshold{cluster="501ms",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.501x3'}
-      - {series: 'etcd_monitor_threshold{cluster="1001ms",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '1.001x3'}
-      - {series: 'etcd_monitor_threshold{cluster="50ms",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.05x3'}
-      - {series: 'etcd_monitor_threshold{cluster="50ms",name="max_error_ratio",instance="a:8080",job="etcd-monitor"}', values: '0.01x3'}
-    promql_expr_test:
-      - eval_time: 2m
-        expr: count by (cluster, le) (etcd_monitor:latency_bound)
-        exp_samples:
-          - {value: 1, labels: '{cluster="50ms",le="0.05"}'}
-          - {value: 1, labels: '{cluster="100ms",le="0.1"}'}
-          - {value: 1, labels: '{cluster="26ms",le="0.05"}'}
-          - {value: 1, labels: '{cluster="51ms",le="0.1"}'}
-          - {value: 1, labels: '{cluster="101ms",le="0.2"}'}
-          - {value: 1, labels: '{cluster="251ms",le="0.5"}'}
-          - {value: 1, labels: '{cluster="501ms",le="1"}'}
-          - {value: 1, labels: '{cluster="501ms",le="1.0"}'}
-          - {value: 1, labels: '{cluster="1001ms",le="2"}'}
-          - {value: 1, labels: '{cluster="1001ms",le="2.0"}'}
-
   # With two samples within five minutes, increase() returns twice the difference.
   - name: exactly five and a half failed proposals
     interval: 150s

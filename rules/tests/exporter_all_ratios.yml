@@ -52,23 +52,7 @@ tests:
         exp_samples:
           - {value: 2500, labels: '{cluster="few"}'}
       - eval_time: 26h
-        expr: round(etcd_monitor:grpc_errors:ratio30m{cluster="few"}, 0.0001)
-        exp_samples:
-          - {value: 0.25, labels: '{cluster="few"}'}
-      - eval_time: 26h
-        expr: round(etcd_monitor:grpc_errors:ratio1h{cluster="few"}, 0.0001)
-        exp_samples:
-          - {value: 0.25, labels: '{cluster="few"}'}
-      - eval_time: 26h
-        expr: round(etcd_monitor:grpc_errors:ratio2h{cluster="few"}, 0.0001)
-        exp_samples:
-          - {value: 0.25, labels: '{cluster="few"}'}
-      - eval_time: 26h
-        expr: round(etcd_monitor:grpc_errors:ratio6h{cluster="few"}, 0.0001)
-        exp_samples:
-          - {value: 0.25, labels: '{cluster="few"}'}
-      - eval_time: 26h
-        expr: round(etcd_monitor:grpc_errors:ratio1d{cluster="few"}, 0.0001)
+        expr: round(etcd_monitor:grpc_errors:slow_burn{cluster="few"}, 0.0001)
         exp_samples:
           - {value: 0.25, labels: '{cluster="few"}'}
       - eval_time: 26h

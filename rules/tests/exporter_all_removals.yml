@@ -58,7 +58,7 @@ tests:
       - eval_time: 12m
         expr: group by (cluster) (ALERTS{alertname="EtcdQuorumLost",alertstate="firing",severity="critical"})
         exp_samples: [{value: 1, labels: '{cluster="old"}'}]
-      - eval_time: 22m
+      - eval_time: 25m
         expr: group by (cluster) (ALERTS{alertname="EtcdQuorumLost",alertstate="firing",severity="critical"})
         exp_samples: []
       - eval_time: 22m

@@ -125,9 +125,11 @@ tests:
     interval: 1m
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x25'}
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x25'}
       - {series: 'etcd_monitor_threshold{cluster="prod",name="certificate_warning_seconds",instance="a:8080",job="etcd-monitor"}', values: '1209600x25'}
       - {series: 'etcd_monitor_threshold{cluster="prod",name="certificate_critical_seconds",instance="a:8080",job="etcd-monitor"}', values: '172800x25'}
       - {series: 'etcd_monitor_cluster_up{cluster="dev",instance="a:8080",job="etcd-monitor"}', values: '1x25'}
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="dev",instance="a:8080",job="etcd-monitor"}', values: '1x25'}
       - {series: 'etcd_monitor_member_is_learner{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0x25'}
       - {series: 'etcd_monitor_member_is_learner{cluster="prod",member="m1",instance="b:8080",job="etcd-monitor"}', values: '1x2'}
       - {series: 'etcd_monitor_member_info{cluster="prod",member="m1",version="3.6.16",instance="a:8080",job="etcd-monitor"}', values: '1x25'}

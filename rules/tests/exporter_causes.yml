@@ -32,6 +32,7 @@ tests:
     interval: 1m
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="slowly"}', values: '1x40'}
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="slowly"}', values: '1x40'}
       - {series: 'etcd_monitor_threshold{cluster="slowly",name="max_db_size_bytes"}', values: '8589934592x40'}
       - {series: 'etcd_monitor_threshold{cluster="slowly",name="min_free_quota_ratio"}', values: '0.1x40'}
       - {series: 'etcd_monitor_threshold{cluster="slowly",name="db_quota_ratio_warning"}', values: '0.8x40'}
@@ -40,6 +41,7 @@ tests:
       - {series: 'etcd_monitor_member_db_quota_bytes{cluster="slowly",member="m1"}', values: '100x40'}
       - {series: 'etcd_monitor_member_alarm_active{cluster="slowly",member="m1",alarm="NOSPACE"}', values: '0x14 1x14 0x10'}
       - {series: 'etcd_monitor_cluster_up{cluster="suddenly"}', values: '1x40'}
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="suddenly"}', values: '1x40'}
       - {series: 'etcd_monitor_threshold{cluster="suddenly",name="max_db_size_bytes"}', values: '8589934592x40'}
       - {series: 'etcd_monitor_threshold{cluster="suddenly",name="min_free_quota_ratio"}', values: '0.1x40'}
       - {series: 'etcd_monitor_threshold{cluster="suddenly",name="db_quota_ratio_warning"}', values: '0.8x40'}
@@ -91,6 +93,7 @@ tests:
   - name: a disk that is fast for a moment must be slow for five minutes again
     interval: 1m
     input_series:
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="wal_fsync_p99_seconds_critical",instance="a:8080",job="etcd-monitor"}', values: '0.5x20'}
       - {series: 'etcd_monitor_cluster_up{cluster="prod"}', values: '1x20'}
       - {series: 'etcd_monitor:wal_fsync_seconds:p99{cluster="prod",member="m1"}', values: '0.9x9 0.01 0.9x9'}
     promql_expr_test:

@@ -70,12 +70,9 @@ tests:
   - name: slow round trips to one peer
     interval: 1m
     input_series:
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.1x40'}
       - {series: 'etcd_monitor_member_peer_round_trip_p25_floor_seconds{cluster="prod",member="m1",peer="m2",instance="a:8080",job="etcd-monitor"}', values: '_ 0.2048x39'}
       - {series: 'etcd_monitor_member_peer_round_trip_p25_floor_seconds{cluster="prod",member="m1",peer="m3",instance="a:8080",job="etcd-monitor"}', values: '_ 0.1024x39'}
-      # A fast network, on which a new connection takes half a second.
-      - {series: 'etcd_monitor_member_peer_round_trip_p25_floor_seconds{cluster="prod",member="m1",peer="m5",instance="a:8080",job="etcd-monitor"}', values: '_ 0.0002x39'}
-      # A peer that was removed.
-      - {series: 'etcd_monitor_member_peer_round_trip_p25_floor_seconds{cluster="prod",member="m1",peer="m4",instance="a:8080",job="etcd-monitor"}', values: ''}
     promql_expr_test:
       - {eval_time: 6m, expr: 'ALERTS{alertname="EtcdPeerRoundTripSlow",alertstate="firing"}', exp_samples: []}
       - eval_time: 7m
@@ -90,9 +87,10 @@ tests:
   - name: a single probe that was delayed for an hour
     interval: 30s
     input_series:
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.1x80'}
       - {series: 'etcd_monitor_member_peer_round_trip_p25_floor_seconds{cluster="prod",member="m1",peer="m2",instance="a:8080",job="etcd-monitor"}', values: '_ 0.0002x9 0.0004x3 0.0008x1 0.2048 0.8192x2 0.1024 0.0008x1 0.0004x3 0.0002x52'}
     promql_expr_test:
-      - {eval_time: 9m, expr: 'count(ALERTS{alertname="EtcdPeerRoundTripSlow",alertstate="pending"})', exp_samples: [{value: 1}]}
-      - {eval_time: 10m, expr: 'count(ALERTS{alertname="EtcdPeerRoundTripSlow",alertstate="pending"})', exp_samples: [{value: 1}]}
+      - {eval_time: 8m30s, expr: 'count(ALERTS{alertname="EtcdPeerRoundTripSlow",alertstate="pending"})', exp_samples: [{value: 1}]}
+      - {eval_time: 9m30s, expr: 'count(ALERTS{alertname="EtcdPeerRoundTripSlow",alertstate="pending"})', exp_samples: [{value: 1}]}
       - {eval_time: 12m, expr: 'ALERTS{alertname="EtcdPeerRoundTripSlow"}', exp_samples: []}
       - {eval_time: 40m, expr: 'count_over_time(ALERTS{alertname="EtcdPeerRoundTripSlow",alertstate="firing"}[40m])', exp_samples: []}

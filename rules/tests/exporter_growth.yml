@@ -44,5 +44,5 @@ tests:
       - {series: 'etcd_monitor_member_db_quota_bytes{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1000x71'}
     promql_expr_test:
       - eval_time: 350m
-        expr: group(last_over_time(ALERTS{alertname="EtcdDatabaseFillingUp",severity="warning"}[2h])) unless on () last_over_time(etcd_monitor:db_growth_undone[2h])
+        expr: group(last_over_time(ALERTS{alertname="EtcdDatabaseFillingUp",severity="warning"}[2h])) unless on () last_over_time((etcd_monitor:db_growth_paused and etcd_monitor:db_growth_compacted)[2h:5m])
         exp_samples: [{value: 1, labels: '{}'}]

@@ -7,6 +7,8 @@ tests:
   - name: a filter drops the sizes, unlike a cluster that cannot be read
     interval: 1m
     input_series:
+      - {series: 'etcd_monitor_threshold{cluster="filtered",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.1x25'}
+      - {series: 'etcd_monitor_threshold{cluster="k3s",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.1x25'}
       - {series: 'etcd_monitor_cluster_up{cluster="filtered",instance="a:8080",job="etcd-monitor"}', values: '1x25'}
       - {series: 'etcd_monitor_scrape_collector_success{cluster="filtered",collector="database",instance="a:8080",job="etcd-monitor"}', values: '1x25'}
       - {series: 'etcd_monitor_cluster_up{cluster="down",instance="a:8080",job="etcd-monitor"}', values: '0x25'}
@@ -47,3 +49,22 @@ tests:
       - {series: 'up{instance="wrong:8080",job="etcd-monitor"}', values: '0x20'}
     promql_expr_test:
       - {eval_time: 20m, expr: 'ALERTS{alertname="EtcdMonitorNeverUp",alertstate="firing"}', exp_samples: []}
+
+  - name: the exporter is older than the rules, and its lost quorum still pages
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x35'}
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x25 0x9'}
+      - {series: 'etcd_monitor_scrape_collector_success{cluster="prod",collector="quorum",instance="a:8080",job="etcd-monitor"}', values: '1x35'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.1x35'}
+      - {series: 'etcd_monitor_member_up{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1x35'}
+      - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+60x35'}
+      - {series: 'etcd_monitor_member_grpc_requests_total{cluster="prod",member="m1",service="etcdserverpb.KV",method="Range",code="OK",instance="a:8080",job="etcd-monitor"}', values: '0+60x35'}
+    promql_expr_test:
+      - eval_time: 25m
+        expr: group by (missing) (ALERTS{alertname="EtcdMetricsMissing",alertstate="firing"})
+        exp_samples:
+          - {value: 1, labels: '{missing="etcd_monitor_member_down"}'}
+          - {value: 1, labels: '{missing="etcd_monitor_member_requests_total"}'}
+          - {value: 1, labels: '{missing="etcd_monitor_probes_slow_total"}'}
+      - {eval_time: 28m, expr: 'count(ALERTS{alertname="EtcdQuorumLost",alertstate="firing"})', exp_samples: [{value: 1}]}

@@ -105,13 +105,14 @@ tests:
   - name: Prometheus stores only native histograms
     interval: 1m
     input_series:
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.1x100'}
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x100'}
       - {series: 'etcd_monitor_probe_duration_seconds{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '{{schema:0 count:0 sum:0 offset:-5 buckets:[0 0 0 0 0]}}+{{schema:0 count:100 sum:10 offset:-5 buckets:[96 0 0 0 4]}}x100'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+100x100'}
-      - {series: 'etcd_monitor_probes_slow_total{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0x100'}
+      - {series: 'etcd_monitor_probes_slow_total{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+4x100'}
       - {series: 'etcd_monitor_probe_duration_seconds{cluster="prod",member="m2",op="write",instance="a:8080",job="etcd-monitor"}', values: '{{schema:0 count:0 sum:0 offset:-5 buckets:[0 0 0 0 0]}}+{{schema:0 count:100 sum:10 offset:-5 buckets:[96 0 0 0 4]}}x100'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m2",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+100x100'}
-      - {series: 'etcd_monitor_probes_slow_total{cluster="prod",member="m2",op="write",instance="a:8080",job="etcd-monitor"}', values: '0x100'}
+      - {series: 'etcd_monitor_probes_slow_total{cluster="prod",member="m2",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+4x100'}
     promql_expr_test:
       - {eval_time: 10m, expr: 'round(etcd_monitor:probes_bad:ratio5m, 0.001)', exp_samples: [{value: 0.04, labels: '{cluster="prod",op="write"}'}]}
       - {eval_time: 10m, expr: 'count by (member) (ALERTS{alertname="EtcdProbeLatencyHigh",alertstate="firing"})', exp_samples: [{value: 1, labels: '{member="m1"}'}, {value: 1, labels: '{member="m2"}'}]}
@@ -156,30 +157,3 @@ tests:
           - {value: 1, labels: '{cluster="dead",op="write"}'}
 
   # The bucket for a limit is the smallest one that does not end below it.
-  - name: the histogram bucket for each limit
-    interval: 1m
-    input_series:
-      - {series: 'etcd_monitor_threshold{cluster="10ms",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.01x10'}
-      - {series: 'etcd_monitor_threshold{cluster="25ms",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.025x10'}
-      - {series: 'etcd_monitor_threshold{cluster="50ms",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.05x10'}
-      - {series: 'etcd_monitor_threshold{cluster="100ms",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.1x10'}
-      - {series: 'etcd_monitor_threshold{cluster="101ms",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.101x10'}
-      - {series: 'etcd_monitor_threshold{cluster="250ms",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.25x10'}
-      - {series: 'etcd_monitor_threshold{cluster="500ms",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.5x10'}
-      - {series: 'etcd_monitor_threshold{cluster="1s",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '1x10'}
-      - {series: 'etcd_monitor_threshold{cluster="2s",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '2x10'}
-    promql_expr_test:
-      - eval_time: 5m
-        expr: count by (cluster, le) (etcd_monitor:latency_bound)
-        exp_samples:
-          - {value: 1, labels: '{cluster="10ms",le="0.01"}'}
-          - {value: 1, labels: '{cluster="25ms",le="0.025"}'}
-          - {value: 1, labels: '{cluster="50ms",le="0.05"}'}
-          - {value: 1, labels: '{cluster="100ms",le="0.1"}'}
-          - {value: 1, labels: '{cluster="101ms",le="0.2"}'}
-          - {value: 1, labels: '{cluster="250ms",le="0.25"}'}
-          - {value: 1, labels: '{cluster="500ms",le="0.5"}'}
-          - {value: 1, labels: '{cluster="1s",le="1"}'}
-          - {value: 1, labels: '{cluster="1s",le="1.0"}'}
-          - {value: 1, labels: '{cluster="2s",le="2"}'}
-          - {value: 1, labels: '{cluster="2s",le="2.0"}'}

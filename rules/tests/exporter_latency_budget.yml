@@ -98,7 +98,7 @@ tests:
           - {value: 0.3, labels: '{cluster="prod",op="write"}'}
           - {value: 0.5, labels: '{cluster="prod",op="read_serializable"}'}
       - eval_time: 13h
-        expr: round(etcd_monitor:probes_bad:ratio1h{cluster="prod"}, 0.0001)
+        expr: round(etcd_monitor:probes_bad:fast_burn{cluster="prod"}, 0.0001)
         exp_samples:
           - {value: 0.3, labels: '{cluster="prod",op="write"}'}
           - {value: 0.5, labels: '{cluster="prod",op="read_serializable"}'}

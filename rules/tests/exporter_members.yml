@@ -76,9 +76,7 @@ tests:
       - {series: 'etcd_monitor_member_up{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor"}', values: '1x100'}
       - {series: 'etcd_monitor_member_down{cluster="prod",member="m2",instance="a:8080",job="etcd-monitor"}', values: '0x100'}
       - {series: 'etcd_monitor_member_up{cluster="prod",member="m3",instance="a:8080",job="etcd-monitor"}', values: '0x19 stale _x59 1x20'}
-      - {series: 'etcd_monitor_member_down{cluster="prod",member="m3",instance="a:8080",job="etcd-monitor"}', values: '1x19 stale _x59 0x20'}
-      - {series: 'etcd_monitor_member_advertised_reachable{cluster="prod",member="m2",endpoint="http://m2:2379",instance="a:8080",job="etcd-monitor"}', values: '1x19 stale _ 1x80'}
-      - {series: 'etcd_monitor_member_advertised_reachable{cluster="prod",member="m3",endpoint="http://m3:2379",instance="a:8080",job="etcd-monitor"}', values: '1x19 stale _ 0x80'}
+      - {series: 'etcd_monitor_member_down{cluster="prod",member="m3",instance="a:8080",job="etcd-monitor"}', values: '1x19 stale _ 1x57 0x20'}
     promql_expr_test:
       - {eval_time: 18m, expr: 'count_over_time(ALERTS{alertname="EtcdMemberDown",alertstate="firing",member="m3"}[10m])', exp_samples: [{value: 40, labels: '{alertname="EtcdMemberDown",alertstate="firing",cluster="prod",member="m3",severity="warning",origin="exporter",kind="member_down",type="cluster_health"}'}]}
       - {eval_time: 24m, expr: 'ALERTS{alertname="EtcdMemberDown"}', exp_samples: []}

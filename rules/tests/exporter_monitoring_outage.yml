@@ -123,7 +123,7 @@ tests:
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x4 stale _x19 1x15'}
       - {series: 'etcd_monitor_cluster_quorum_unknown{cluster="prod",reason="stuck",instance="a:8080",job="etcd-monitor"}', values: '_x5 1x19 stale'}
       - {series: 'etcd_monitor_cluster_up{cluster="shared",instance="a:8080",job="etcd-monitor"}', values: '1x4 stale _x19 1x15'}
-      - {series: 'etcd_monitor_cluster_identity{cluster="shared",subject="name",instance="a:8080",job="etcd-monitor"}', values: '1x4 stale _x19 1x15'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="shared",subject="name",instance="a:8080",job="etcd-monitor"}', values: '1x40'}
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="shared",instance="a:8080",job="etcd-monitor"}', values: '1x4 stale _x19 1x15'}
       - {series: 'etcd_monitor_cluster_quorum_unknown{cluster="shared",reason="stuck",instance="a:8080",job="etcd-monitor"}', values: '_x5 1x19 stale'}
       - {series: 'etcd_monitor_cluster_up{cluster="shared",instance="b:8080",job="etcd-monitor"}', values: '1x40'}

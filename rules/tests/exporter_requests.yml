@@ -9,6 +9,7 @@ tests:
     interval: 1m
     input_series:
       - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x100'}
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x100'}
       - {series: 'etcd_monitor_threshold{cluster="prod",name="max_error_ratio",instance="a:8080",job="etcd-monitor"}', values: '0.05x100'}
       - {series: 'etcd_monitor_member_requests_total{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0+6000x102'}
       - {series: 'etcd_monitor_member_request_errors_total{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0x40 600+600x20 12600x40'}

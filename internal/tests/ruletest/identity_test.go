@@ -26,7 +26,7 @@ var exporterStates = map[string]map[string]int{
 // stage is a quarter of an hour in the life of an exporter.
 type stage struct {
 	state           string
-	identity, other string // exported with the values 1 and 0
+	identity, other string // exported with the values 1 and 0; an exporter without either stands alone
 }
 
 const stageMinutes = 15
@@ -85,7 +85,7 @@ func judgePages(t *testing.T, inputs, expected string) {
 // The first exporter's cluster is always well. The second exporter uses the same name.
 func TestOutagesPageUnlessAnExporterOfTheSameClusterContradicts(t *testing.T) {
 	suite.Rules(t)
-	first := exporterSeries("default", "first", slices.Repeat([]stage{{state: "well", identity: "a", other: "group"}}, 4)...)
+	first := exporterSeries("default", "first", slices.Repeat([]stage{{state: "well", identity: "a", other: "no ID"}}, 4)...)
 
 	for state, pages := range map[string][]string{
 		"no quorum":  {"EtcdQuorumLost"},
@@ -96,7 +96,7 @@ func TestOutagesPageUnlessAnExporterOfTheSameClusterContradicts(t *testing.T) {
 		"down":       {"EtcdMonitorDown"},
 		"gone":       {"EtcdMonitorDown"},
 	} {
-		for identity, pages := range map[string][]string{"b": pages, "a": nil, "group": nil, "": nil} {
+		for identity, pages := range map[string][]string{"b": pages, "a": nil, "no ID": nil, "": pages} {
 			t.Run(state+"/"+identity, func(t *testing.T) {
 				t.Parallel()
 				well, faulty := stage{state: "well", identity: identity}, stage{state: state, identity: identity}
@@ -107,11 +107,37 @@ func TestOutagesPageUnlessAnExporterOfTheSameClusterContradicts(t *testing.T) {
 	}
 }
 
-// During an upgrade, only some exporters have an identity.
-func TestExporterWithoutIdentityReplacesItsNamesake(t *testing.T) {
+// Two sites from one Compose file have the same name and the same ID. They declare nothing.
+func TestExportersThatStandAloneNeitherCancelNorResolvePages(t *testing.T) {
 	suite.Rules(t)
-	old := stage{state: "well"}
-	judgePages(t, exporterSeries("c", "first", old, old)+exporterSeries("c", "second", stage{state: "well", identity: "a"}, stage{state: "down"}), pagesAt(2))
+	well := stage{state: "well"}
+	first := exporterSeries("default", "first", well, well, well, well)
+	judgePages(t, first+exporterSeries("default", "second", well, stage{state: "no quorum"}, stage{state: "down"}, well),
+		pagesAt(2, "EtcdQuorumLost")+pagesAt(3, "EtcdQuorumLost", "EtcdMonitorDown")+pagesAt(4))
+}
+
+// The first exporter dies in an outage. The second then sees the members return, and later their quorum.
+func TestAnyExporterOfTheClusterEndsAPage(t *testing.T) {
+	suite.Rules(t)
+	in := func(state string) stage { return stage{state: state, identity: "a"} }
+	judgePages(t, exporterSeries("c", "first", in("well"), in("no answer"), in("down"), in("down"))+
+		exporterSeries("c", "second", in("well"), in("no answer"), in("no quorum"), in("well")),
+		pagesAt(2, "EtcdClusterUnreachable")+pagesAt(3, "EtcdQuorumLost")+pagesAt(4))
+}
+
+// The first exporter is pointed at another cluster, while the old one lives on. That is no restore.
+func TestExporterDoesNotSpeakForAClusterThatOutlivesItsMove(t *testing.T) {
+	suite.Rules(t)
+	old, moved := stage{state: "well", identity: "old"}, stage{state: "well", identity: "new"}
+	judgePages(t, exporterSeries("c", "first", old, moved, moved)+exporterSeries("c", "second", old, old, stage{state: "no answer", identity: "old"}),
+		pagesAt(2)+pagesAt(3, "EtcdClusterUnreachable"))
+}
+
+func TestNamesakeThatNeverLoggedInHoldsNoPage(t *testing.T) {
+	suite.Rules(t)
+	well, refused := stage{state: "well"}, stage{state: "no login"}
+	judgePages(t, exporterSeries("default", "first", refused, refused, refused)+exporterSeries("default", "second", well, stage{state: "no quorum"}, well),
+		pagesAt(1)+pagesAt(2, "EtcdQuorumLost")+pagesAt(3))
 }
 
 func TestNamesakeDoesNotResolveAPage(t *testing.T) {
@@ -136,13 +162,13 @@ func TestNamesakeDoesNotResolveAPage(t *testing.T) {
 func TestRestorePagesNoLongerThanItsOutage(t *testing.T) {
 	suite.Rules(t)
 	well, outage := stage{state: "well", identity: "old"}, stage{state: "no answer", identity: "old"}
-	restored, restarted := stage{state: "well", identity: "new", other: "old"}, stage{state: "well", identity: "new"}
+	restored := stage{state: "well", identity: "new"}
 
 	for name, inputs := range map[string]string{
 		"cut off":            exporterSeries("c", "first", well, outage, restored) + exporterSeries("c", "second", well, outage, outage),
-		"cut off for longer": exporterSeries("c", "first", well, outage, restored, restarted) + exporterSeries("c", "second", well, outage, outage, outage),
-		"down":               exporterSeries("c", "first", well, outage, restarted) + exporterSeries("c", "second", well, outage, stage{state: "down"}),
-		"replaced": exporterSeries("c", "first", stage{state: "gone"}, stage{state: "gone"}, restarted) +
+		"cut off for longer": exporterSeries("c", "first", well, outage, restored, restored) + exporterSeries("c", "second", well, outage, outage, outage),
+		"down":               exporterSeries("c", "first", well, outage, restored) + exporterSeries("c", "second", well, outage, stage{state: "down"}),
+		"replaced": exporterSeries("c", "first", stage{state: "gone"}, stage{state: "gone"}, restored) +
 			exporterSeries("c", "second", well, outage, stage{state: "gone"}),
 	} {
 		t.Run(name, func(t *testing.T) {
