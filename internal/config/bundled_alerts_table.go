@@ -103,7 +103,7 @@ var BundledAlerts = []BundledAlert{
 	{Name: "EtcdServerGRPCRequestsSlow", Severity: "warning", Set: "native", For: 600 * time.Second, Covers: []string{"EtcdServerWritesSlow", "EtcdWritesSlow"}},
 	{Name: "EtcdServerHeartbeatSendFailures", Severity: "warning", Set: "native", For: 360 * time.Second},
 	{Name: "EtcdServerKeysFell", Severity: "warning", Set: "native"},
-	{Name: "EtcdServerKeysGrowth", Severity: "info", Set: "native", For: 1800 * time.Second, TooLong: 82800 * time.Second},
+	{Name: "EtcdServerKeysGrowth", Severity: "info", Set: "native", For: 1800 * time.Second, TooLong: 82800 * time.Second, Lingers: true},
 	{Name: "EtcdServerLeaderFlapping", Severity: "warning", Set: "native", Lingers: true},
 	{Name: "EtcdServerLearnerStuck", Severity: "warning", Set: "native", For: 3600 * time.Second},
 	{Name: "EtcdServerLeaseExplosion", Severity: "warning", Set: "native", For: 900 * time.Second},
@@ -150,7 +150,7 @@ var BundledAlerts = []BundledAlert{
 }
 
 // AlertLabels lists the labels that the rules or routes use.
-var AlertLabels = []string{"alarm", "alertname", "alertstate", "benchmark", "benchmark_scenario", "cluster", "cluster_id", "code", "collector", "default_severity", "either", "endpoint", "etcd_monitor_release", "exported_endpoint", "fault_severity", "file", "grpc_code", "grpc_method", "instance", "job", "kind", "le", "member", "method", "missing", "name", "op", "origin", "peer", "pod", "policy", "reason", "resource", "server_id", "server_version", "severity", "slo", "storage", "subject", "type", "version", "via"}
+var AlertLabels = []string{"alarm", "alertname", "alertstate", "benchmark", "benchmark_scenario", "cluster", "cluster_id", "code", "collector", "default_severity", "either", "endpoint", "etcd_monitor_release", "exported_endpoint", "fault_severity", "file", "grpc_code", "grpc_method", "instance", "job", "kind", "member", "method", "missing", "name", "op", "origin", "peer", "pod", "policy", "reason", "resource", "server_id", "server_version", "severity", "slo", "storage", "subject", "type", "version", "via"}
 
 // helperAlerts lists the names of the alerts of severity none.
 var helperAlerts = []string{"EtcdDefragRunning", "EtcdFaultKnown", "EtcdMonitorDown", "EtcdMonitorWatchdog", "EtcdServerDefragRunning", "EtcdServerFaultKnown"}

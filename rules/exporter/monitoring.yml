@@ -129,8 +129,8 @@ groups:
             ((etcd_monitor_member_up or etcd_monitor_member_configured) unless on (cluster, member) etcd_monitor_member_up == 1)
             or etcd_monitor_member_partition_suspected == 1
             or etcd_monitor_member_digest_error{reason!="wrong_member"} == 1
-            # It has an alert, and its cluster cannot be measured.
-            or ALERTS{alertname=~"EtcdMemberDataDiffers|EtcdDatabaseFillingUp|EtcdWALFsyncSlow"}
+            # It has a page, and its cluster cannot be measured.
+            or ALERTS{alertname=~"EtcdMemberDataDiffers|EtcdDatabaseFillingUp|EtcdWALFsyncSlow",severity="critical"}
             and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor_cluster_has_quorum == 0)
           )
 
@@ -232,6 +232,30 @@ groups:
           run_on: the exporter's host, as root
           runbook_url: ${runbook_url}
           dashboard_url: /d/etcd-monitor-cluster
+
+      # After a cluster is deliberately removed from the configuration, this resolves by itself
+      # within an hour. If an exporter is down, the alert has its job and instance, so that
+      # EtcdMonitorDown can mute the alert.
+      - alert: EtcdClusterNoLongerObserved
+        # Fires when a cluster that an exporter reported in the last hour is no longer reported.
+        expr: >-
+          (
+            group by (cluster, job, instance) (etcd_monitor:exporter_missed)
+            or on (cluster) group by (cluster) (last_over_time(etcd_monitor_cluster_up[1h]))
+          )
+          unless on (cluster) (etcd_monitor_cluster_up or etcd_monitor_cluster_quorum_unknown)
+        for: 10m
+        labels: {severity: warning, origin: exporter, kind: cluster_not_observed, type: monitoring}
+        annotations:
+          summary: 'etcd cluster {{ $labels.cluster }} is no longer monitored.'
+          description: >-
+            {{ $labels.cluster }} is no longer being monitored. It was removed from the
+            configuration, or its exporter is gone. Alerts that need the exporter cannot fire for this cluster.
+          resolved: 'etcd cluster {{ $labels.cluster }} was not monitored.'
+          command: ${diagnose}
+          run_on: the exporter's host, as root
+          runbook_url: ${runbook_url}
+          dashboard_url: ${cluster_dashboard}
 
       # A target label `cluster` replaces ours unless Prometheus honours our labels. Then
       # all clusters of the exporter get the same name, and no alert can say which one has failed.

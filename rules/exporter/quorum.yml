@@ -133,31 +133,6 @@ groups:
           runbook_url: ${runbook_url}
           dashboard_url: ${cluster_dashboard}
 
-      # The counterpart for a cluster whose series is gone. After a cluster is
-      # deliberately removed from the configuration, this resolves by itself within
-      # an hour. If an exporter is down, the alert has its job and instance, so that
-      # EtcdMonitorDown can mute the alert.
-      - alert: EtcdClusterNoLongerObserved
-        # Fires when a cluster that an exporter reported in the last hour is no longer reported.
-        expr: >-
-          (
-            group by (cluster, job, instance) (etcd_monitor:exporter_missed)
-            or on (cluster) group by (cluster) (last_over_time(etcd_monitor_cluster_up[1h]))
-          )
-          unless on (cluster) (etcd_monitor_cluster_up or etcd_monitor_cluster_quorum_unknown)
-        for: 10m
-        labels: {severity: warning, origin: exporter, kind: cluster_not_observed, type: monitoring}
-        annotations:
-          summary: 'etcd cluster {{ $labels.cluster }} is no longer monitored.'
-          description: >-
-            {{ $labels.cluster }} is no longer being monitored. It was removed from the
-            configuration, or its exporter is gone. Alerts that need the exporter cannot fire for this cluster.
-          resolved: 'etcd cluster {{ $labels.cluster }} was not monitored.'
-          command: ${diagnose}
-          run_on: the exporter's host, as root
-          runbook_url: ${runbook_url}
-          dashboard_url: ${cluster_dashboard}
-
       # A member that is being defragmented is unavailable on purpose, and only briefly. Each member
       # that comes back restarts `for`, because in a rolling restart the next one may go down before
       # any scrape has seen all of them up.

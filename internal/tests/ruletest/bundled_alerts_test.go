@@ -187,6 +187,9 @@ func (g *alertGraph) readers(alert map[string]string) (all []rule) {
 }
 
 func (g *alertGraph) holdsPages(alert map[string]string) bool {
+	if alert["alertname"] == "EtcdClusterNoLongerObserved" { // Only /probe targets need it, so other sites may turn it off.
+		return false
+	}
 	return slices.ContainsFunc(g.readers(alert), func(r rule) bool {
 		return strings.HasSuffix(r.Record, "_unseen") || r.Labels["severity"] == "critical"
 	})

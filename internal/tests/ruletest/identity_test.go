@@ -1,6 +1,7 @@
 package ruletest
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -174,8 +175,10 @@ func TestRestorePagesNoLongerThanItsOutage(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			last := map[string]string{"cut off for longer": pagesAt(4)}[name]
+			// An exporter that has vanished keeps its identity for six minutes, in which it may turn out to be lost.
+			over := cmp.Or(map[string]string{"replaced": "41m"}[name], "37m")
 			const firing = `group(ALERTS{severity="critical",alertstate="firing"})`
-			judgePages(t, inputs, pagesAt(2, "EtcdClusterUnreachable")+expectation("37m", firing)+pagesAt(3)+last)
+			judgePages(t, inputs, pagesAt(2, "EtcdClusterUnreachable")+expectation(over, firing)+pagesAt(3)+last)
 		})
 	}
 }

@@ -149,11 +149,17 @@ func (s inputs) probes(m, op, fast, answered, failed string) {
 		all = without(withTimeouts(expand(answered), expand(failed)), nil, false)
 	}
 	s.set(all, "probe_duration_seconds_bucket", "member", m, "op", op, "le", "+Inf")
-	slow := expand(answered)
-	for i, n := range expand(fast) {
-		slow[i] -= n
+	slow := same("0")
+	if fast != answered {
+		counts := expand(answered)
+		for i, n := range expand(fast) {
+			if counts[i] != nothing {
+				counts[i] -= n
+			}
+		}
+		slow = without(counts, nil, false)
 	}
-	s.set(without(slow, nil, false), "probes_slow_total", "member", m, "op", op)
+	s.set(slow, "probes_slow_total", "member", m, "op", op)
 	s.set(answered, "probes_answered_total", "member", m, "op", op)
 	s.set(failed, "probe_errors_total", "member", m, "op", op, "reason", "timeout")
 }
