@@ -95,6 +95,7 @@ tests:
     input_series:
       - {series: 'etcd_monitor_threshold{cluster="prod",name="wal_fsync_p99_seconds_critical",instance="a:8080",job="etcd-monitor"}', values: '0.5x20'}
       - {series: 'etcd_monitor_cluster_up{cluster="prod"}', values: '1x20'}
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod"}', values: '1x20'}
       - {series: 'etcd_monitor:wal_fsync_seconds:p99{cluster="prod",member="m1"}', values: '0.9x9 0.01 0.9x9'}
     promql_expr_test:
       - {eval_time: 9m, expr: 'count(ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"})', exp_samples: [{value: 1}]}

@@ -90,7 +90,7 @@ tests:
       - {series: 'etcd_monitor_threshold{cluster="prod",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.1x80'}
       - {series: 'etcd_monitor_member_peer_round_trip_p25_floor_seconds{cluster="prod",member="m1",peer="m2",instance="a:8080",job="etcd-monitor"}', values: '_ 0.0002x9 0.0004x3 0.0008x1 0.2048 0.8192x2 0.1024 0.0008x1 0.0004x3 0.0002x52'}
     promql_expr_test:
-      - {eval_time: 8m30s, expr: 'count(ALERTS{alertname="EtcdPeerRoundTripSlow",alertstate="pending"})', exp_samples: [{value: 1}]}
-      - {eval_time: 9m30s, expr: 'count(ALERTS{alertname="EtcdPeerRoundTripSlow",alertstate="pending"})', exp_samples: [{value: 1}]}
+      - {eval_time: 9m, expr: 'count(ALERTS{alertname="EtcdPeerRoundTripSlow",alertstate="pending"})', exp_samples: [{value: 1}]}
+      - {eval_time: 10m, expr: 'count(ALERTS{alertname="EtcdPeerRoundTripSlow",alertstate="pending"})', exp_samples: [{value: 1}]}
       - {eval_time: 12m, expr: 'ALERTS{alertname="EtcdPeerRoundTripSlow"}', exp_samples: []}
       - {eval_time: 40m, expr: 'count_over_time(ALERTS{alertname="EtcdPeerRoundTripSlow",alertstate="firing"}[40m])', exp_samples: []}

@@ -34,12 +34,12 @@ tests:
       - {series: 'etcd_monitor_probes_slow_total{cluster="prod",member="m2",op="write",instance="b:8080",job="etcd-monitor"}', values: '0+4x10'}
       - {series: 'etcd_monitor_probe_duration_seconds{cluster="dev",member="m2",op="write",instance="a:8080",job="etcd-monitor"}', values: '{{schema:0 count:100 sum:10 offset:-5 buckets:[96 0 0 0 4]}}x8 {{schema:0 count:200 sum:10 offset:-5 buckets:[192 0 0 0 8]}} {{schema:0 count:300 sum:10 offset:-5 buckets:[288 0 0 0 12]}}'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="dev",member="m2",op="write",instance="a:8080",job="etcd-monitor"}', values: '100x8 200 300'}
-      - {series: 'etcd_monitor_probes_slow_total{cluster="dev",member="m2",op="write",instance="a:8080",job="etcd-monitor"}', values: '0x8 4 8'}
+      - {series: 'etcd_monitor_probes_slow_total{cluster="dev",member="m2",op="write",instance="a:8080",job="etcd-monitor"}', values: '5x8 9 13'}
       # m6 was slow in the last two minutes. The latency of m7 is close to the
       # limit.
       - {series: 'etcd_monitor_probe_duration_seconds{cluster="prod",member="m6",op="write",instance="a:8080",job="etcd-monitor"}', values: '{{schema:0 count:100 sum:10 offset:-5 buckets:[100 0 0 0 0]}}+{{schema:0 count:100 sum:10 offset:-5 buckets:[100 0 0 0 0]}}x8 {{schema:0 count:1000 sum:10 offset:-5 buckets:[990 0 0 0 10]}} {{schema:0 count:1100 sum:10 offset:-5 buckets:[1080 0 0 0 20]}}'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m6",op="write",instance="a:8080",job="etcd-monitor"}', values: '100+100x8 1000 1100'}
-      - {series: 'etcd_monitor_probes_slow_total{cluster="prod",member="m6",op="write",instance="a:8080",job="etcd-monitor"}', values: '0x8 10 20'}
+      - {series: 'etcd_monitor_probes_slow_total{cluster="prod",member="m6",op="write",instance="a:8080",job="etcd-monitor"}', values: '5x8 15 25'}
       - {series: 'etcd_monitor_probe_duration_seconds{cluster="prod",member="m7",op="write",instance="a:8080",job="etcd-monitor"}', values: '{{schema:0 count:100 sum:10 offset:-3 buckets:[100]}}+{{schema:0 count:100 sum:10 offset:-3 buckets:[100]}}x10'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m7",op="write",instance="a:8080",job="etcd-monitor"}', values: '100+100x10'}
       - {series: 'etcd_monitor_probes_slow_total{cluster="prod",member="m7",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+32.4x10'}
