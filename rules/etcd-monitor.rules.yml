@@ -8,10 +8,13 @@
 #
 # Conventions:
 #
-# * Scrape labels (instance, job, pod, namespace) are aggregated away. Two exporters
+# * Alerts aggregate the scrape labels (instance, job, pod, namespace) away. Two exporters
 #   that watch one cluster raise one alert, and the exporter's address is never
 #   mistaken for a member's. rate() and increase() come before the aggregation, or a
 #   counter reset would look like an increase.
+# * The exporter counts, and Prometheus remembers: no page depends on a window that a restart
+#   of the exporter would empty. Groups with `interval: 1m` read hours or days, and have no page.
+# * The first comment in an alert says when it fires, and names the keys of its limits.
 # * The labels `endpoint` and `service` collide with those that the Prometheus Operator
 #   gives to targets. Without honorLabels, ours are renamed to exported_endpoint and
 #   exported_service, so the rules read both. The target's label is first copied to `was`,
@@ -19,13 +22,11 @@
 # * Values go into annotations, never into labels. A label that changes with the
 #   value creates a new alert at every evaluation, and `for` never elapses.
 # * People paste the `command` annotation into a shell on the machine that `run_on` names.
-#   The only label it uses is the cluster, in quotes. `resolved` is in the past tense and
-#   contains no measured value, because Prometheus expands it while the alert is firing.
+#   `resolved` is in the past tense and contains no measured value, because Prometheus expands
+#   it while the alert is firing.
 # * A description gives the cause, if the exporter has found one, then the effect, and warns
 #   against harmful steps. It must still be true if `query` returns nothing, as in Grafana.
-#   All alerts use the same query for the cause: topk picks the exporter that sees the most,
-#   and the range bridges a lost scrape. No expression reads the cause, and the rest of the
-#   text must not claim one.
+#   No expression reads the cause, and the rest of the text must not claim one.
 # * An annotation may be sent at any time while its alert is firing. Its numbers come from
 #   $value or from current samples, because a range would include dead exporters. Omit a
 #   number that cannot be kept accurate.
@@ -55,8 +56,7 @@
 # * A ruler may add its own labels to recorded series, so a join between a recorded series and
 #   any other series must use `on`.
 # * Limits come from etcd_monitor_threshold, which the exporter's flags and
-#   configuration set for each cluster. The numbers here are fallbacks; do not edit
-#   them.
+#   configuration set for each cluster.
 #
 # Requires Prometheus 2.42 or later.
 groups:
@@ -124,10 +124,11 @@ groups:
 
       # What each exporter says of the quorum. Outages shorter than `for` count if they recur so often that
       # keep_firing_for joins them. An exporter or a last member that keeps crashing never responds for a
-      # whole minute, and needs the five-minute range.
+      # whole minute, and needs the five-minute range. If a target label has replaced the clusters' names, the
+      # worst of them counts.
       - record: etcd_monitor:has_quorum
         expr: |-
-          max by (cluster, job, instance) (
+          min by (cluster, job, instance) (
             # If short outages keep recurring, the worst recent sample counts.
             (
               min_over_time(etcd_monitor_cluster_has_quorum[2m])
@@ -193,7 +194,7 @@ groups:
       # Whether each exporter reaches the cluster, chosen from its samples as in etcd_monitor:has_quorum.
       - record: etcd_monitor:reachable
         expr: >-
-          max by (cluster, job, instance) (
+          min by (cluster, job, instance) (
             (
               min_over_time(etcd_monitor_cluster_up[3m])
               and resets(etcd_monitor_cluster_up[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_up[20m]) < 0.9
@@ -337,7 +338,10 @@ groups:
           # starts
           min by (cluster) (last_over_time(etcd_monitor_cluster_accepts_connections[150s]) == 0 unless on (cluster, job, instance) (
             etcd_monitor:identity == 1
-            and on (cluster, subject) (etcd_monitor:identity and on (cluster, job, instance) last_over_time(etcd_monitor_cluster_accepts_connections[150s]) == 1)
+            and on (cluster, subject) (
+              etcd_monitor:identity
+              and on (cluster, job, instance) min by (cluster, job, instance) (last_over_time(etcd_monitor_cluster_accepts_connections[150s])) == 1
+            )
           ))
           or (
             # holds
@@ -3028,10 +3032,12 @@ groups:
           # starts
           group by (cluster) (
             last_over_time(etcd_monitor_cluster_quorum_unknown{reason!~"no_answer|tls"}[5m]) and on (cluster, job, instance) etcd_monitor:quorum_seen
-            unless on (cluster, job, instance) (
-              etcd_monitor:identity == 1
-              and on (cluster, subject) (etcd_monitor:identity and on (cluster, job, instance) last_over_time(etcd_monitor_cluster_has_quorum[4m]))
-            )
+            unless ignoring (reason) last_over_time(etcd_monitor_cluster_has_quorum[4m])
+            # Another exporter of the cluster can check it.
+            unless on (cluster, job, instance) (etcd_monitor:identity == 1 and on (cluster, subject) (
+              etcd_monitor:identity and on (cluster, job, instance) last_over_time(etcd_monitor_cluster_has_quorum[4m])
+              unless on (cluster, job, instance) etcd_monitor_cluster_quorum_unknown{exported_cluster!=""}
+            ))
           )
           or (
             # holds

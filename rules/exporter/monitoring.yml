@@ -342,10 +342,12 @@ groups:
           # starts
           group by (cluster) (
             last_over_time(etcd_monitor_cluster_quorum_unknown{reason!~"no_answer|tls"}[5m]) and on (cluster, job, instance) etcd_monitor:quorum_seen
-            unless on (cluster, job, instance) (
-              etcd_monitor:identity == 1
-              and on (cluster, subject) (etcd_monitor:identity and on (cluster, job, instance) last_over_time(etcd_monitor_cluster_has_quorum[4m]))
-            )
+            unless ignoring (reason) last_over_time(etcd_monitor_cluster_has_quorum[4m])
+            # Another exporter of the cluster can check it.
+            unless on (cluster, job, instance) (etcd_monitor:identity == 1 and on (cluster, subject) (
+              etcd_monitor:identity and on (cluster, job, instance) last_over_time(etcd_monitor_cluster_has_quorum[4m])
+              unless on (cluster, job, instance) etcd_monitor_cluster_quorum_unknown{exported_cluster!=""}
+            ))
           )
           or (
             # holds

@@ -21,10 +21,11 @@ groups:
 
       # What each exporter says of the quorum. Outages shorter than `for` count if they recur so often that
       # keep_firing_for joins them. An exporter or a last member that keeps crashing never responds for a
-      # whole minute, and needs the five-minute range.
+      # whole minute, and needs the five-minute range. If a target label has replaced the clusters' names, the
+      # worst of them counts.
       - record: etcd_monitor:has_quorum
         expr: |-
-          max by (cluster, job, instance) (
+          min by (cluster, job, instance) (
             # If short outages keep recurring, the worst recent sample counts.
             (
               min_over_time(etcd_monitor_cluster_has_quorum[2m])
@@ -89,7 +90,7 @@ groups:
       # Whether each exporter reaches the cluster, chosen from its samples as in etcd_monitor:has_quorum.
       - record: etcd_monitor:reachable
         expr: >-
-          max by (cluster, job, instance) (
+          min by (cluster, job, instance) (
             (
               min_over_time(etcd_monitor_cluster_up[3m])
               and resets(etcd_monitor_cluster_up[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_up[20m]) < 0.9
@@ -226,7 +227,10 @@ groups:
           # starts
           min by (cluster) (last_over_time(etcd_monitor_cluster_accepts_connections[150s]) == 0 unless on (cluster, job, instance) (
             etcd_monitor:identity == 1
-            and on (cluster, subject) (etcd_monitor:identity and on (cluster, job, instance) last_over_time(etcd_monitor_cluster_accepts_connections[150s]) == 1)
+            and on (cluster, subject) (
+              etcd_monitor:identity
+              and on (cluster, job, instance) min by (cluster, job, instance) (last_over_time(etcd_monitor_cluster_accepts_connections[150s])) == 1
+            )
           ))
           or (
             # holds

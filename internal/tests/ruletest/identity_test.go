@@ -134,6 +134,22 @@ func TestExporterDoesNotSpeakForAClusterThatOutlivesItsMove(t *testing.T) {
 		pagesAt(2)+pagesAt(3, "EtcdClusterUnreachable"))
 }
 
+// A target label has replaced the names of one exporter's two clusters.
+func TestOutagePagesIfNamesWereReplaced(t *testing.T) {
+	suite.Rules(t)
+	renamed := func(name string, stages ...stage) string {
+		return strings.ReplaceAll(exporterSeries("site", "only", stages...), `cluster="site",`, `cluster="site",exported_cluster="`+name+`",`)
+	}
+	well := stage{state: "well", identity: "a"}
+
+	for state, page := range map[string]string{
+		"no quorum": "EtcdQuorumLost", "no answer": "EtcdClusterUnreachable", "no login": "EtcdMonitorScrapeErrors", "locked out": "EtcdNewConnectionsFailing",
+	} {
+		faulty := renamed("west", stage{state: "well", identity: "b"}, stage{state: state, identity: "b"})
+		judgePages(t, renamed("east", well, well)+faulty, pagesAt(1)+pagesAt(2, page))
+	}
+}
+
 func TestNamesakeThatNeverLoggedInHoldsNoPage(t *testing.T) {
 	suite.Rules(t)
 	well, refused := stage{state: "well"}, stage{state: "no login"}
