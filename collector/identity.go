@@ -50,7 +50,7 @@ func declarationOf(view *fleet.View, group string) string {
 // endpointSettingOf returns how the endpoints are configured. A discovered list would differ between exporters
 // whenever one of them cannot look it up.
 func endpointSettingOf(view *fleet.View) []string {
-	if c := &view.Config; view.Discovery != nil {
+	if c := &view.Config; c.DNSSRV != "" || c.TargetsFile != "" {
 		return []string{c.DNSSRV, c.DNSSRVName, c.TargetsFile}
 	}
 	return slices.Sorted(slices.Values(view.Config.Endpoints))

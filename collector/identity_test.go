@@ -21,9 +21,6 @@ type watcher struct {
 func (w watcher) identities() (own string, all []string) {
 	view := fleet.View{Verdict: cluster.Verdict{Cluster: w.name}, Track: cluster.Track{LastCluster: w.id}}
 	view.Config.Endpoints, view.Config.DNSSRV = w.endpoints, w.dnsSRV
-	if w.dnsSRV != "" {
-		view.Discovery = &fleet.Discovery{Source: "dns_srv"}
-	}
 	view.Certificates = []cluster.Certificate{{Kind: "ca", KeyID: w.ca, IsLeaf: w.isLeafPinned}}
 	if w.isOwnCertificateTrusted {
 		view.Certificates = append(view.Certificates, cluster.Certificate{Kind: "ca", KeyID: w.host, IsLeaf: true})

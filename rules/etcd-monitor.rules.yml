@@ -347,9 +347,8 @@ groups:
             # holds
             group by (cluster) (ALERTS{alertname="EtcdNewConnectionsFailing",alertstate="firing",severity="critical"})
             and on (cluster) (
-              (etcd_monitor:cluster_unseen or etcd_monitor_cluster_has_quorum == 0 or etcd_monitor_member_accepts_connections == 0)
-              # clears
-              unless on (cluster, job, instance) etcd_monitor_cluster_accepts_connections
+              etcd_monitor:cluster_unseen unless on (cluster, job, instance) etcd_monitor_cluster_accepts_connections
+              or (etcd_monitor_cluster_has_quorum == 0 or etcd_monitor_member_accepts_connections == 0) unless on (cluster) etcd_monitor_cluster_accepts_connections
             )
           )
         for: 3m
@@ -483,7 +482,10 @@ groups:
           or (
             # holds
             group by (cluster) (ALERTS{alertname="EtcdSplitBrain",alertstate="firing"})
-            and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor_cluster_has_quorum == 0 or max by (cluster, member) (etcd_monitor_member_up) == 0)
+            and on (cluster) (
+              etcd_monitor:cluster_unseen or etcd_monitor_cluster_has_quorum == 0 and on (cluster) ALERTS{alertname="EtcdQuorumLost"}
+              or max by (cluster, member) (etcd_monitor_member_up) == 0
+            )
           )
         for: 30s
         keep_firing_for: 3m
@@ -856,7 +858,10 @@ groups:
           or (
             # holds
             group by (cluster, member, alarm) (ALERTS{alertname="EtcdAlarmActive",alertstate="firing"})
-            and on (cluster) (etcd_monitor:cluster_unseen unless on (cluster, job, instance) etcd_monitor_member_alarm_active)
+            and on (cluster) (
+              etcd_monitor:cluster_unseen unless on (cluster, job, instance) etcd_monitor_member_alarm_active
+              or ALERTS{alertname="EtcdQuorumLost"} unless on (cluster) etcd_monitor_member_alarm_active
+            )
           )
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: alarm_active, type: system_alarm}
@@ -891,7 +896,10 @@ groups:
           or (
             # holds
             group by (cluster) (ALERTS{alertname="EtcdDataInconsistent",alertstate="firing"})
-            and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor_cluster_has_quorum == 0 or max by (cluster, member) (etcd_monitor_member_up) == 0)
+            and on (cluster) (
+              etcd_monitor:cluster_unseen or etcd_monitor_cluster_has_quorum == 0 and on (cluster) ALERTS{alertname="EtcdQuorumLost"}
+              or max by (cluster, member) (etcd_monitor_member_up) == 0
+            )
           )
         keep_firing_for: 30m
         labels: {severity: critical, origin: exporter, kind: data_inconsistent, type: data_consistency}
@@ -934,7 +942,7 @@ groups:
           or (
             # holds
             group by (cluster) (ALERTS{alertname="EtcdRevisionWentBack",alertstate="firing"})
-            and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor_cluster_has_quorum == 0)
+            and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor_cluster_has_quorum == 0 and on (cluster) ALERTS{alertname="EtcdQuorumLost"})
           )
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: revision_went_back, type: data_consistency}
@@ -1069,12 +1077,11 @@ groups:
           or (
             # holds
             0 * group by (cluster, member) (ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing",severity="critical"})
-            and on (cluster) etcd_monitor:cluster_unseen
-          )
-          or (
-            # It also holds while the member is listed without a size.
-            0 * group by (cluster, member) (ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing",severity="critical"})
-            and on (cluster, member) etcd_monitor_member_configured unless on (cluster, member) etcd_monitor:db_quota_ratio
+            and on (cluster, member) (
+              # The member is listed without a size, or its whole cluster is unseen.
+              last_over_time(etcd_monitor_member_configured[3m]) unless on (cluster, member) etcd_monitor:db_quota_ratio
+              or ALERTS{alertname="EtcdDatabaseNearQuota"} and on (cluster) etcd_monitor:cluster_unseen
+            )
           )
         for: 5m
         labels: {severity: critical, origin: exporter, kind: database_near_quota, type: disk_usage}
@@ -2013,7 +2020,7 @@ groups:
       # keep_firing_for lasts until the fault has left the ranges of the alerts that this one mutes.
       # A read through a follower takes two round trips, so a raised latency limit allows for longer ones.
       - alert: EtcdPeerRoundTripSlow
-        # Fires when three in four round trips to a peer exceed both 150 ms and half of `max_latency_ms`.
+        # Fires when three in four round trips to a peer exceed both 205 ms and half of `max_latency_ms`.
         expr: >-
           max by (cluster, member, peer) (last_over_time(etcd_monitor_member_peer_round_trip_p25_floor_seconds[3m])) >= 0.15
           >= on (cluster) group_left () etcd_monitor:threshold{name="max_latency_seconds"} / 2
@@ -2820,7 +2827,7 @@ groups:
             or etcd_monitor_member_digest_error{reason!="wrong_member"} == 1
             # It has a page, and its cluster cannot be measured.
             or ALERTS{alertname=~"EtcdMemberDataDiffers|EtcdDatabaseFillingUp|EtcdWALFsyncSlow",severity="critical"}
-            and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor_cluster_has_quorum == 0)
+            and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor_cluster_has_quorum == 0 and on (cluster) ALERTS{alertname="EtcdQuorumLost"})
           )
 
       # Exporters whose clusters have kept labels (prometheus.keep_labels) that the target lacks, with
@@ -2857,7 +2864,7 @@ groups:
       # marks where a site's kept labels are added. The page is held while no exporter is left at all.
       # Tested in rules/tests/exporter_monitoring.yml and exporter_monitoring_outage.yml.
       - alert: EtcdMonitorDown
-        # Fires when a cluster has lost its last exporter, and none has succeeded it.
+        # Fires when a cluster has lost its last exporter without a successor, or there is no exporter at all.
         expr: |-
           # starts
           # A cluster has lost its last exporter.
@@ -3027,7 +3034,7 @@ groups:
       # an outage, for which nothing else would page.
       # Tested in rules/tests/exporter_all_unseen.yml.
       - alert: EtcdMonitorScrapeErrors
-        # Fires when no exporter of a responding cluster has been able to check its quorum for four minutes, although one could before.
+        # Fires when no exporter of a responding cluster can check its quorum, although one could before.
         expr: |-
           # starts
           group by (cluster) (
@@ -3277,23 +3284,25 @@ groups:
                 or etcd_monitor_cluster_blind_spot{subject="member_metrics"}
               )
             , "missing", "etcd_monitor_member_wal_fsync_duration_seconds_bucket", "", "")
-            # Pages need the limits, so these are missed even if their collector is disabled.
-            or label_replace(
-              etcd_monitor_cluster_up unless on (cluster, job, instance) etcd_monitor_threshold{name="max_latency_seconds"}
-            , "missing", "etcd_monitor_threshold", "", "")
-            # An exporter or a filter that is older than the rules lacks these.
-            or label_replace(etcd_monitor_member_up unless etcd_monitor_member_down, "missing", "etcd_monitor_member_down", "", "")
-            or label_replace(etcd_monitor_probes_answered_total unless etcd_monitor_probes_slow_total, "missing", "etcd_monitor_probes_slow_total", "", "")
-            or label_replace(
-              etcd_monitor_member_grpc_requests_total{method="Range",code="OK"}
-              unless on (cluster, job, instance) (etcd_monitor_member_requests_total and etcd_monitor_member_request_errors_total)
-            , "missing", "etcd_monitor_member_requests_total", "", "")
           )
           and on (cluster, job, instance) (etcd_monitor_cluster_up offset 5m or etcd_monitor_scrape_duration_seconds offset 5m)
           unless on (cluster, job, instance) (
             etcd_monitor_cluster_up == 0 or etcd_monitor_cluster_has_quorum == 0 or etcd_monitor_cluster_quorum_unknown == 1
             or max by (cluster, job, instance) (etcd_monitor_member_up) == 0
             or etcd_monitor_cluster_blind_spot{subject=~"members|status|read"}
+          )
+          or group by (cluster, job, instance, missing) (
+            # Pages need the limits, so these are missed even if their collector is disabled.
+            label_replace(
+              etcd_monitor_cluster_up unless on (cluster, job, instance) etcd_monitor_threshold{name="max_latency_seconds"}
+            , "missing", "etcd_monitor_threshold", "", "")
+            # An exporter or a filter that is older than the rules lacks these. They are missed in an outage too.
+            or label_replace(etcd_monitor_member_up unless etcd_monitor_member_down, "missing", "etcd_monitor_member_down", "", "")
+            or label_replace(etcd_monitor_probes_answered_total unless etcd_monitor_probes_slow_total, "missing", "etcd_monitor_probes_slow_total", "", "")
+            or label_replace(
+              etcd_monitor_member_grpc_requests_total{method="Range",code="OK"}
+              unless on (cluster, job, instance) (etcd_monitor_member_requests_total and etcd_monitor_member_request_errors_total)
+            , "missing", "etcd_monitor_member_requests_total", "", "")
           )
 
       # The range bridges failed scrapes.

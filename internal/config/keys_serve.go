@@ -53,8 +53,8 @@ var serveKeys = []key{
 	},
 	{
 		path: "monitoring.exporter_group", kind: kindText, flag: "exporter-group", needsRestart: true,
-		doc: "Exporters of one group, with the same endpoints and CA, mean the same cluster by `default`. One that has not reached it yet " +
-			"then does not page while another has. The chart sets this for each release.",
+		doc: "Exporters of one group, with the same endpoints and CA, mean the same cluster by `default`. One that is cut off or down " +
+			"then does not page while another sees it. The chart sets this for each release.",
 	},
 	{
 		path: "monitoring.thresholds", kind: kindSection,

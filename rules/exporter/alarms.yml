@@ -30,7 +30,10 @@ groups:
           or (
             # holds
             group by (cluster, member, alarm) (ALERTS{alertname="EtcdAlarmActive",alertstate="firing"})
-            and on (cluster) (etcd_monitor:cluster_unseen unless on (cluster, job, instance) etcd_monitor_member_alarm_active)
+            and on (cluster) (
+              etcd_monitor:cluster_unseen unless on (cluster, job, instance) etcd_monitor_member_alarm_active
+              or ALERTS{alertname="EtcdQuorumLost"} unless on (cluster) etcd_monitor_member_alarm_active
+            )
           )
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: alarm_active, type: system_alarm}
@@ -64,7 +67,10 @@ groups:
           or (
             # holds
             group by (cluster) (ALERTS{alertname="EtcdDataInconsistent",alertstate="firing"})
-            and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor_cluster_has_quorum == 0 or max by (cluster, member) (etcd_monitor_member_up) == 0)
+            and on (cluster) (
+              etcd_monitor:cluster_unseen or etcd_monitor_cluster_has_quorum == 0 and on (cluster) ALERTS{alertname="EtcdQuorumLost"}
+              or max by (cluster, member) (etcd_monitor_member_up) == 0
+            )
           )
         keep_firing_for: 30m
         labels: {severity: critical, origin: exporter, kind: data_inconsistent, type: data_consistency}

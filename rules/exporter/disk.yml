@@ -175,7 +175,7 @@ groups:
       # keep_firing_for lasts until the fault has left the ranges of the alerts that this one mutes.
       # A read through a follower takes two round trips, so a raised latency limit allows for longer ones.
       - alert: EtcdPeerRoundTripSlow
-        # Fires when three in four round trips to a peer exceed both 150 ms and half of `max_latency_ms`.
+        # Fires when three in four round trips to a peer exceed both 205 ms and half of `max_latency_ms`.
         expr: >-
           max by (cluster, member, peer) (last_over_time(etcd_monitor_member_peer_round_trip_p25_floor_seconds[3m])) >= 0.15
           >= on (cluster) group_left () etcd_monitor:threshold{name="max_latency_seconds"} / 2

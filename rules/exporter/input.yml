@@ -52,23 +52,25 @@ groups:
                 or etcd_monitor_cluster_blind_spot{subject="member_metrics"}
               )
             , "missing", "etcd_monitor_member_wal_fsync_duration_seconds_bucket", "", "")
-            # Pages need the limits, so these are missed even if their collector is disabled.
-            or label_replace(
-              etcd_monitor_cluster_up unless on (cluster, job, instance) etcd_monitor_threshold{name="max_latency_seconds"}
-            , "missing", "etcd_monitor_threshold", "", "")
-            # An exporter or a filter that is older than the rules lacks these.
-            or label_replace(etcd_monitor_member_up unless etcd_monitor_member_down, "missing", "etcd_monitor_member_down", "", "")
-            or label_replace(etcd_monitor_probes_answered_total unless etcd_monitor_probes_slow_total, "missing", "etcd_monitor_probes_slow_total", "", "")
-            or label_replace(
-              etcd_monitor_member_grpc_requests_total{method="Range",code="OK"}
-              unless on (cluster, job, instance) (etcd_monitor_member_requests_total and etcd_monitor_member_request_errors_total)
-            , "missing", "etcd_monitor_member_requests_total", "", "")
           )
           and on (cluster, job, instance) (etcd_monitor_cluster_up offset 5m or etcd_monitor_scrape_duration_seconds offset 5m)
           unless on (cluster, job, instance) (
             etcd_monitor_cluster_up == 0 or etcd_monitor_cluster_has_quorum == 0 or etcd_monitor_cluster_quorum_unknown == 1
             or max by (cluster, job, instance) (etcd_monitor_member_up) == 0
             or etcd_monitor_cluster_blind_spot{subject=~"members|status|read"}
+          )
+          or group by (cluster, job, instance, missing) (
+            # Pages need the limits, so these are missed even if their collector is disabled.
+            label_replace(
+              etcd_monitor_cluster_up unless on (cluster, job, instance) etcd_monitor_threshold{name="max_latency_seconds"}
+            , "missing", "etcd_monitor_threshold", "", "")
+            # An exporter or a filter that is older than the rules lacks these. They are missed in an outage too.
+            or label_replace(etcd_monitor_member_up unless etcd_monitor_member_down, "missing", "etcd_monitor_member_down", "", "")
+            or label_replace(etcd_monitor_probes_answered_total unless etcd_monitor_probes_slow_total, "missing", "etcd_monitor_probes_slow_total", "", "")
+            or label_replace(
+              etcd_monitor_member_grpc_requests_total{method="Range",code="OK"}
+              unless on (cluster, job, instance) (etcd_monitor_member_requests_total and etcd_monitor_member_request_errors_total)
+            , "missing", "etcd_monitor_member_requests_total", "", "")
           )
 
       # The range bridges failed scrapes.

@@ -131,7 +131,7 @@ groups:
             or etcd_monitor_member_digest_error{reason!="wrong_member"} == 1
             # It has a page, and its cluster cannot be measured.
             or ALERTS{alertname=~"EtcdMemberDataDiffers|EtcdDatabaseFillingUp|EtcdWALFsyncSlow",severity="critical"}
-            and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor_cluster_has_quorum == 0)
+            and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor_cluster_has_quorum == 0 and on (cluster) ALERTS{alertname="EtcdQuorumLost"})
           )
 
       # Exporters whose clusters have kept labels (prometheus.keep_labels) that the target lacks, with
@@ -168,7 +168,7 @@ groups:
       # marks where a site's kept labels are added. The page is held while no exporter is left at all.
       # Tested in rules/tests/exporter_monitoring.yml and exporter_monitoring_outage.yml.
       - alert: EtcdMonitorDown
-        # Fires when a cluster has lost its last exporter, and none has succeeded it.
+        # Fires when a cluster has lost its last exporter without a successor, or there is no exporter at all.
         expr: |-
           # starts
           # A cluster has lost its last exporter.
@@ -337,7 +337,7 @@ groups:
       # an outage, for which nothing else would page.
       # Tested in rules/tests/exporter_all_unseen.yml.
       - alert: EtcdMonitorScrapeErrors
-        # Fires when no exporter of a responding cluster has been able to check its quorum for four minutes, although one could before.
+        # Fires when no exporter of a responding cluster can check its quorum, although one could before.
         expr: |-
           # starts
           group by (cluster) (

@@ -41,7 +41,10 @@ groups:
           or (
             # holds
             group by (cluster) (ALERTS{alertname="EtcdSplitBrain",alertstate="firing"})
-            and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor_cluster_has_quorum == 0 or max by (cluster, member) (etcd_monitor_member_up) == 0)
+            and on (cluster) (
+              etcd_monitor:cluster_unseen or etcd_monitor_cluster_has_quorum == 0 and on (cluster) ALERTS{alertname="EtcdQuorumLost"}
+              or max by (cluster, member) (etcd_monitor_member_up) == 0
+            )
           )
         for: 30s
         keep_firing_for: 3m

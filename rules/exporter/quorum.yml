@@ -236,9 +236,8 @@ groups:
             # holds
             group by (cluster) (ALERTS{alertname="EtcdNewConnectionsFailing",alertstate="firing",severity="critical"})
             and on (cluster) (
-              (etcd_monitor:cluster_unseen or etcd_monitor_cluster_has_quorum == 0 or etcd_monitor_member_accepts_connections == 0)
-              # clears
-              unless on (cluster, job, instance) etcd_monitor_cluster_accepts_connections
+              etcd_monitor:cluster_unseen unless on (cluster, job, instance) etcd_monitor_cluster_accepts_connections
+              or (etcd_monitor_cluster_has_quorum == 0 or etcd_monitor_member_accepts_connections == 0) unless on (cluster) etcd_monitor_cluster_accepts_connections
             )
           )
         for: 3m

@@ -26,7 +26,7 @@ groups:
           or (
             # holds
             group by (cluster) (ALERTS{alertname="EtcdRevisionWentBack",alertstate="firing"})
-            and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor_cluster_has_quorum == 0)
+            and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor_cluster_has_quorum == 0 and on (cluster) ALERTS{alertname="EtcdQuorumLost"})
           )
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: revision_went_back, type: data_consistency}

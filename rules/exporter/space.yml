@@ -68,12 +68,11 @@ groups:
           or (
             # holds
             0 * group by (cluster, member) (ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing",severity="critical"})
-            and on (cluster) etcd_monitor:cluster_unseen
-          )
-          or (
-            # It also holds while the member is listed without a size.
-            0 * group by (cluster, member) (ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing",severity="critical"})
-            and on (cluster, member) etcd_monitor_member_configured unless on (cluster, member) etcd_monitor:db_quota_ratio
+            and on (cluster, member) (
+              # The member is listed without a size, or its whole cluster is unseen.
+              last_over_time(etcd_monitor_member_configured[3m]) unless on (cluster, member) etcd_monitor:db_quota_ratio
+              or ALERTS{alertname="EtcdDatabaseNearQuota"} and on (cluster) etcd_monitor:cluster_unseen
+            )
           )
         for: 5m
         labels: {severity: critical, origin: exporter, kind: database_near_quota, type: disk_usage}

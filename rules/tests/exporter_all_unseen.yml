@@ -229,3 +229,44 @@ tests:
       - eval_time: 20m
         expr: sum(count_over_time(ALERTS{alertname="EtcdMonitorDown",alertstate="firing",severity="critical"}[20m30s]))
         exp_samples: []
+
+  - name: a quota page outlasts a lost scrape while its member is down
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x14 stale 1x14'}
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x14 stale 1x14'}
+      - {series: 'etcd_monitor_threshold{cluster="prod",name="db_quota_ratio_critical",instance="a:8080",job="etcd-monitor"}', values: '0.95x14 stale 0.95x14'}
+      - {series: 'etcd_monitor_member_configured{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1x14 stale 1x14'}
+      - {series: 'etcd_monitor_member_db_size_bytes{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '97x8 stale _x15 50x5'}
+      - {series: 'etcd_monitor_member_db_quota_bytes{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '100x8 stale _x15 100x5'}
+    promql_expr_test:
+      - {eval_time: 22m, expr: 'count(ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing",severity="critical"})', exp_samples: [{value: 1}]}
+      - {eval_time: 27m, expr: 'count(ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing",severity="critical"})', exp_samples: []}
+
+  - name: an exporter that is contradicted holds no page
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x30'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="prod",subject="name",instance="a:8080",job="etcd-monitor"}', values: '1x30'}
+      - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="b:8080",job="etcd-monitor"}', values: '1x30'}
+      - {series: 'etcd_monitor_cluster_identity{cluster="prod",subject="name",instance="b:8080",job="etcd-monitor"}', values: '1x30'}
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x30'}
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="b:8080",job="etcd-monitor"}', values: '0x30'}
+      - {series: 'etcd_monitor_cluster_revision_went_back{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x3 0x26'}
+      - {series: 'etcd_monitor_cluster_accepts_connections{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '0x5 1x24'}
+      - {series: 'etcd_monitor_member_accepts_connections{cluster="prod",member="m1",instance="b:8080",job="etcd-monitor"}', values: '0x30'}
+    promql_expr_test:
+      - {eval_time: 5m, expr: 'count(ALERTS{alertname="EtcdRevisionWentBack",alertstate="firing",severity="critical"})', exp_samples: [{value: 1}]}
+      - {eval_time: 15m, expr: 'count(ALERTS{alertname="EtcdRevisionWentBack",alertstate="firing",severity="critical"})', exp_samples: []}
+      - {eval_time: 5m, expr: 'count(ALERTS{alertname="EtcdNewConnectionsFailing",alertstate="firing",severity="critical"})', exp_samples: [{value: 1}]}
+      - {eval_time: 15m, expr: 'count(ALERTS{alertname="EtcdNewConnectionsFailing",alertstate="firing",severity="critical"})', exp_samples: []}
+
+  - name: an alarm stays while there is neither a quorum nor a status
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x30'}
+      - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x4 0x15 1x9'}
+      - {series: 'etcd_monitor_member_alarm_active{cluster="prod",member="m1",alarm="CORRUPT",instance="a:8080",job="etcd-monitor"}', values: '1x4 stale _x15 0x9'}
+    promql_expr_test:
+      - {eval_time: 20m, expr: 'count(ALERTS{alertname="EtcdAlarmActive",alertstate="firing",severity="critical"})', exp_samples: [{value: 1}]}
+      - {eval_time: 28m, expr: 'count(ALERTS{alertname="EtcdAlarmActive",alertstate="firing",severity="critical"})', exp_samples: []}

@@ -7,6 +7,8 @@ tests:
   - name: a filter drops the sizes, unlike a cluster that cannot be read
     interval: 1m
     input_series:
+      - {series: 'etcd_monitor_threshold{cluster="down",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.1x25'}
+      - {series: 'etcd_monitor_threshold{cluster="denied",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.1x25'}
       - {series: 'etcd_monitor_threshold{cluster="filtered",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.1x25'}
       - {series: 'etcd_monitor_threshold{cluster="k3s",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.1x25'}
       - {series: 'etcd_monitor_cluster_up{cluster="filtered",instance="a:8080",job="etcd-monitor"}', values: '1x25'}
@@ -57,7 +59,7 @@ tests:
       - {series: 'etcd_monitor_cluster_has_quorum{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x25 0x9'}
       - {series: 'etcd_monitor_scrape_collector_success{cluster="prod",collector="quorum",instance="a:8080",job="etcd-monitor"}', values: '1x35'}
       - {series: 'etcd_monitor_threshold{cluster="prod",name="max_latency_seconds",instance="a:8080",job="etcd-monitor"}', values: '0.1x35'}
-      - {series: 'etcd_monitor_member_up{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1x35'}
+      - {series: 'etcd_monitor_member_up{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '0x35'}
       - {series: 'etcd_monitor_probes_answered_total{cluster="prod",member="m1",op="write",instance="a:8080",job="etcd-monitor"}', values: '0+60x35'}
       - {series: 'etcd_monitor_member_grpc_requests_total{cluster="prod",member="m1",service="etcdserverpb.KV",method="Range",code="OK",instance="a:8080",job="etcd-monitor"}', values: '0+60x35'}
     promql_expr_test:
