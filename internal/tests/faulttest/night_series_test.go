@@ -238,7 +238,7 @@ func (m moment) reportMember(s sampler, i int) {
 	}
 
 	m.syncs(s, i, "etcd_monitor_member_wal_fsync_duration_seconds")
-	if m.floorGauge && m.serves(i) {
+	if m.serves(i) {
 		s.gauge("etcd_monitor_member_wal_fsync_p99_floor_seconds", m.syncSeconds(i))
 	}
 	m.requests(s.with(`service="etcdserverpb.KV",method="Put"`), i, "etcd_monitor_member_grpc_requests_total", "code")
