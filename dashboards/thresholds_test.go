@@ -36,6 +36,25 @@ func roundTrip(classic, native string) comparison {
 	return compared(fmt.Sprintf(floor, classic, native), "0.15")
 }
 
+const (
+	exportedCommits   = "last_over_time(etcd_monitor_member_backend_commit_p99_floor_seconds[3m])"
+	exportedRoundTrip = "last_over_time(etcd_monitor_member_peer_round_trip_p25_floor_seconds[3m])"
+)
+
+// asCounted restates what the exporter counts for the rules, in terms of the series that the panels read.
+var asCounted = strings.NewReplacer(
+	"rate(etcd_monitor_member_requests_total[5m])", unaryRequests(".+"),
+	"rate(etcd_monitor_member_request_errors_total[5m])", unaryRequests("Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"),
+	exportedCommits, "0.001 * 2 ^ (ceil(log2(histogram_quantile(0.99, rate(etcd_monitor_member_backend_commit_duration_seconds_bucket[5m])) / 0.001)) - 1)",
+	exportedRoundTrip, roundTrip("rate(etcd_monitor_member_peer_round_trip_duration_seconds_bucket[5m])",
+		"rate(etcd_monitor_member_peer_round_trip_duration_seconds[5m])").value,
+)
+
+func unaryRequests(codes string) string {
+	return `sum without (service, method, code) (rate(etcd_monitor_member_grpc_requests_total{service=~"etcdserverpb[.].+",` +
+		`method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream",code=~"` + codes + `"}[5m]))`
+}
+
 var quotaUsed = compared("etcd_monitor:db_quota_ratio",
 	"min by (cluster) ( "+configured("db_quota_ratio_warning")+" or 1 - "+configured("min_free_quota_ratio")+" )",
 	configured("db_quota_ratio_critical"))
@@ -55,10 +74,8 @@ var comparisons = map[string]comparison{
 	"cluster/Error rate":          compared("etcd_monitor:grpc_errors:ratio5m", configured("max_error_ratio")),
 	"WAL fsync p99 (lower bound)": compared("etcd_monitor:wal_fsync_seconds:p99_floor",
 		configured("wal_fsync_p99_seconds_warning"), configured("wal_fsync_p99_seconds_critical")),
-	"Backend commit p99 (lower bound)": compared("etcd_monitor:backend_commit_seconds:p99_floor", configured("backend_commit_p99_seconds")),
-	"Peer round-trip time p25 (lower bound)": roundTrip(
-		"sum by (cluster, member, peer, le) (rate(etcd_monitor_member_peer_round_trip_duration_seconds_bucket[5m]))",
-		"sum by (cluster, member, peer) (rate(etcd_monitor_member_peer_round_trip_duration_seconds[5m]))"),
+	"Backend commit p99 (lower bound)":       compared("max by (cluster, member) ("+exportedCommits+")", configured("backend_commit_p99_seconds")),
+	"Peer round-trip time p25 (lower bound)": compared("max by (cluster, member, peer) ("+exportedRoundTrip+")", "0.15"),
 	"Pending proposals": compared("max by (cluster, member) (min_over_time(etcd_monitor_member_proposals_pending[3m]))",
 		configured("max_pending_proposals")),
 	"Leader changes (1h)": compared("etcd_monitor:leader_changes:count1h", "( "+configured("max_leader_changes_per_hour")+
@@ -111,7 +128,7 @@ func readRuleBook(t *testing.T) ruleBook {
 
 func (b ruleBook) compares(value, threshold string) bool {
 	const exceeds = ` >=? (bool )?(on \(cluster\) )?(group_left \(\) )?`
-	return regexp.MustCompile(regexp.QuoteMeta(value) + exceeds + regexp.QuoteMeta(threshold) + " ").MatchString(b.text)
+	return regexp.MustCompile(regexp.QuoteMeta(value) + exceeds + regexp.QuoteMeta(threshold) + "[ )]").MatchString(b.text)
 }
 
 var (
@@ -244,7 +261,7 @@ func (c comparison) check(t *testing.T, book ruleBook, v *grafanatest.View, p gr
 		return
 	}
 
-	if got, want := highest(t, v, "", data...), highest(t, v, c.op, book.expanded(c.value)); math.Abs(got/want-1) > 1e-6 {
+	if got, want := highest(t, v, "", data...), highest(t, v, c.op, asCounted.Replace(book.expanded(c.value))); math.Abs(got/want-1) > 1e-6 {
 		t.Errorf("%s shows %g, but the alert uses %g", where, got, want)
 	}
 

@@ -41,7 +41,7 @@ func drawNight(seed uint64, number int) night {
 	a.setup = setup{
 		exporters: 1 + 2*a.random.IntN(2), sharedExporters: a.oneIn(3), exporterRules: sets != 0, nativeRules: sets != 1,
 		proxied: a.oneIn(4), vanishing: a.oneIn(3), plain: a.oneIn(3), busy: a.oneIn(2),
-		barelySlow: a.oneIn(2), shuffle: a.random.Uint64(),
+		barelySlow: a.oneIn(2), floorGauge: a.oneIn(2), shuffle: a.random.Uint64(),
 	}
 
 	plots[a.plot](&a)

@@ -238,7 +238,8 @@ func (m moment) reportMember(s sampler, i int) {
 	}
 
 	m.syncs(s, i, "etcd_monitor_member_wal_fsync_duration_seconds")
-	if m.serves(i) {
+	// Only the floor shows that syncs are barely above a limit that lies inside a bucket.
+	if (m.floorGauge || m.barelySlow) && m.serves(i) {
 		s.gauge("etcd_monitor_member_wal_fsync_p99_floor_seconds", m.syncSeconds(i))
 	}
 	m.requests(s.with(`service="etcdserverpb.KV",method="Put"`), i, "etcd_monitor_member_grpc_requests_total", "code")

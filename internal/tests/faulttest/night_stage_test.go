@@ -110,6 +110,7 @@ type setup struct {
 	plain                      bool // Alertmanager has none of our files
 	busy                       bool
 	barelySlow                 bool // slow syncs are in the same bucket as the limit
+	floorGauge                 bool // the exporter reports a lower bound for the p99 of syncs
 	shuffle                    uint64
 	shipped                    setups.Setup // if it is zero: three voters, and the exporter's defaults
 }
