@@ -6,6 +6,9 @@
 # On the host of a member, etcd-monitor render config --local prints the section etcd.
 # /usr/share/doc/etcd-monitor/config.example.yaml has every key.
 etcd:
+  # Name the cluster, alike in all its exporters. Without a name, each exporter
+  # pages on its own, even if the others see that the cluster is healthy.
+  #name: prod
   # List every member.
   endpoints: ["localhost:2379"]
   # The group etcd-monitor must be able to read these files.

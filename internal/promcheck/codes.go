@@ -35,6 +35,7 @@ const (
 
 	codeNamesDiffer Code = "names_differ"
 	codeNamesAlike  Code = "names_alike"
+	codeNameMissing Code = "name_missing"
 
 	codeExternalLabelHidden Code = "external_label_hidden"
 	codeKeptLabelMissing    Code = "kept_label_missing"

@@ -11,16 +11,17 @@ import (
 
 // Names of the series that identify clusters and members.
 const (
-	alertsMetric   = "ALERTS"
-	exporterPrefix = "etcd_monitor_"
-	buildInfo      = "etcd_monitor_build_info"
-	clusterUp      = "etcd_monitor_cluster_up"
-	memberInfo     = "etcd_monitor_member_info"
-	memberStart    = "etcd_monitor_member_start_time_seconds"
-	serverID       = "etcd_server_id"
-	serverIsLeader = "etcd_server_is_leader"
-	serverStart    = "process_start_time_seconds"
-	serverVersion  = "etcd_server_version"
+	alertsMetric    = "ALERTS"
+	exporterPrefix  = "etcd_monitor_"
+	buildInfo       = "etcd_monitor_build_info"
+	clusterUp       = "etcd_monitor_cluster_up"
+	clusterIdentity = "etcd_monitor_cluster_identity"
+	memberInfo      = "etcd_monitor_member_info"
+	memberStart     = "etcd_monitor_member_start_time_seconds"
+	serverID        = "etcd_server_id"
+	serverIsLeader  = "etcd_server_is_leader"
+	serverStart     = "process_start_time_seconds"
+	serverVersion   = "etcd_server_version"
 )
 
 // markerSeries maps each rule set to the series whose presence shows that a cluster is being scraped. Each set
@@ -69,7 +70,7 @@ var inputExceptions = []inputException{
 		prefixes:     "go_sched_gomaxprocs_threads etcd_monitor_member_gomaxprocs etcd_monitor_member_downgrade_enabled",
 		prerequisite: "etcd 3.6", applies: (*scrapedCluster).mayBeOlderThanV36,
 	},
-	{prefixes: "etcd_monitor_cluster_identity", prerequisite: "a chosen name or an exporter group"},
+	{prefixes: clusterIdentity, prerequisite: "a chosen name or an exporter group"},
 	{prefixes: "etcd_monitor_member_peer_round_trip_p25_", prerequisite: "a minute of history"},
 	{prefixes: "etcd_monitor_member_db_seconds_to_quota", prerequisite: "a minute of history"},
 	{prefixes: "etcd_monitor_member_wal_fsync_p99_ etcd_monitor_member_backend_commit_p99_", prerequisite: "recent writes"},

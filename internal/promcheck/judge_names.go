@@ -108,8 +108,33 @@ func (j *judgement) judgeClusterNames() {
 				Advice: fmt.Sprintf("Give each cluster a unique %s label, or add a label that distinguishes them to `prometheus.keep_labels`. "+
 					"If they should be one cluster, run `etcd-monitor diagnose`.", j.site.Label()),
 			}, namesakes[0].identity.String()+": "+why)
+			continue
+		}
+		for _, c := range namesakes {
+			j.judgeLoneExporters(c)
 		}
 	}
+}
+
+// judgeLoneExporters reports exporters that watch one cluster without being declared to. The caller has ruled out
+// that the members have different cluster IDs.
+func (j *judgement) judgeLoneExporters(c *scrapedCluster) {
+	declared := targetAddressSet(filter(c.set.presentInputs[clusterIdentity], func(s sample) bool {
+		return j.identity(c.set.name, s.Labels).String() == c.identity.String()
+	}))
+	alone := targetAddressSet(filter(c.markers, func(s sample) bool {
+		return s.Labels[nameLabel] == memberInfo && s.Labels["cluster_id"] != "" && !declared[s.Labels.address()]
+	}))
+	if len(alone) < 2 {
+		return
+	}
+	j.addFinding(Finding{
+		Code: codeNameMissing, Severity: cluster.Warning,
+		Text: "Several exporters watch the same unnamed cluster. Each of them stands alone, " +
+			"so one that cannot reach the cluster pages even while the others see that it is healthy.",
+		Advice: "Give the cluster the same name in each exporter, with `etcd.name`. " +
+			"If it has one, upgrade the exporters, and let your metric filter pass " + clusterIdentity + ".",
+	}, fmt.Sprintf("%s: %d exporters", c.identity, len(alone)))
 }
 
 func (c *scrapedCluster) sharesMember(other *scrapedCluster) bool {

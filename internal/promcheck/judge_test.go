@@ -384,6 +384,21 @@ func TestJudgeClusterNamesAndLabels(t *testing.T) {
 			name: "two exporters", codes: "names_alike", says: "cluster IDs",
 			change: func(f *facts) { f.scrape(ofExporter, prod, "b", 100) },
 		},
+		{name: "exporters that stand alone", codes: "name_missing", says: "3 exporters", change: func(f *facts) { f.drop(ofExporter, clusterIdentity) }},
+		{name: "one exporter that stands alone", change: func(f *facts) {
+			f.drop(ofExporter, clusterIdentity)
+			for _, marker := range f.sets[ofExporter].markers[1:] {
+				marker.Labels[nameLabel] = clusterUp
+			}
+		}},
+		{name: "one that stands alone beside a group", change: func(f *facts) {
+			inputs := f.sets[ofExporter].presentInputs
+			inputs[clusterIdentity] = inputs[clusterIdentity][1:]
+		}},
+		{name: "clones that stand alone", codes: "names_alike", change: func(f *facts) {
+			f.scrape(ofExporter, prod, "a", 200)
+			f.drop(ofExporter, clusterIdentity)
+		}},
 		{name: "one of each source", codes: "names_alike", says: "in common", change: func(f *facts) {
 			f.scrape(ofExporter, other, "b", 100)
 			f.scrape(ofNative, other, "c", 100)
