@@ -28,6 +28,7 @@ var examples = map[string]string{
 	"render all":            "etcd-monitor render all --config.file=monitor.yml --out=/etc/etcd-monitor-site",
 	"render rules":          "etcd-monitor render rules > etcd-monitor.rules.yml",
 	"render prometheusrule": "etcd-monitor render prometheusrule --namespace=monitoring --label=release=kube-prometheus | kubectl apply -f -",
+	"render tests":          "etcd-monitor render tests --config.file=monitor.yml > etcd-monitor.test.yml",
 	"render dashboards":     "etcd-monitor render dashboards --out=dashboards",
 	"render alertmanager":   "etcd-monitor render alertmanager --config.file=monitor.yml --out=/etc/alertmanager",
 	"render templates":      "etcd-monitor render templates > etcd.tmpl",

@@ -28,7 +28,7 @@ func TestCommandsFailCleanlyIfOutputDiskIsFull(t *testing.T) {
 	lines := []string{
 		"help", "help render rules", "--help", "--version", "version", "--completion-bash", "ctl", "ctl member", "ctl version",
 		"check config " + file, "check config --print " + file, "check rules ../../rules/etcd-monitor.rules.yml", "token ci",
-		"render rules", "render prometheusrule", "render templates", "render runbook EtcdQuorumLost", "render dashboards --out=" + dir,
+		"render rules", "render prometheusrule", "render tests", "render templates", "render runbook EtcdQuorumLost", "render dashboards --out=" + dir,
 		"diagnose --duration=2s --config.file=" + file, "benchmark write --ops=10 --quiet --config.file=" + file,
 		ctl + "put k v", ctl + "get k", ctl + "watch k --rev=1", ctl + "member list", ctl + "cas k v w", ctl + "compaction --dry-run", ctl + "unlock",
 		ctl + "snapshot save " + backup, "ctl snapshot status " + backup, "ctl snapshot check " + backup, "ctl census " + backup,

@@ -24,7 +24,8 @@ func addRender(app *kingpin.Application) []command {
 		}}
 	}
 	return []command{
-		addRenderAll(cmd, runbooks), addRenderRules(cmd, runbooks), addRenderPrometheusRule(cmd, runbooks), addRenderDashboards(cmd, runbooks),
+		addRenderAll(cmd, runbooks), addRenderRules(cmd, runbooks), addRenderPrometheusRule(cmd, runbooks),
+		addRenderTests(cmd, runbooks), addRenderDashboards(cmd, runbooks),
 		warnIfRunbookURL(addRenderAlertmanager(cmd)), warnIfRunbookURL(addRenderTemplates(cmd)), warnIfRunbookURL(addRenderRunbook(cmd)),
 		warnIfRunbookURL(addRenderConfig(cmd)),
 	}

@@ -67,8 +67,15 @@ func (f ruleFlags) options(c *config.File, path string) (rules.Options, error) {
 	return o, nil
 }
 
+// ruleSet is a rule set that the user has asked for, with the settings for it.
+type ruleSet struct {
+	name    string
+	options rules.Options
+	config  *config.File
+}
+
 // ruleSetCommand returns a command that renders one rule set with the format function and prints it.
-func ruleSetCommand(cmd *kingpin.CmdClause, runbooks *string, format func(string, rules.Options) ([]byte, error)) command {
+func ruleSetCommand(cmd *kingpin.CmdClause, runbooks *string, format func(set ruleSet, stderr io.Writer) ([]byte, error)) command {
 	flags, s := addRuleFlags(cmd, runbooks), addOfflineSettings(cmd, "prometheus", "api.external_url")
 	name := cmd.Arg("NAME", "Rule set: exporter uses etcd-monitor's metrics, native uses only etcd's own metrics, "+
 		"and apiserver uses only the Kubernetes API server's metrics. "+
@@ -103,7 +110,7 @@ func ruleSetCommand(cmd *kingpin.CmdClause, runbooks *string, format func(string
 		}
 		printCustomRuleNotes(stderr, c, *name)
 		o = o.WithWarnings(func(text string) { fmt.Fprintln(stderr, cli.WarningPrefix+text) })
-		return format(*name, o)
+		return format(ruleSet{name: *name, options: o, config: c}, stderr)
 	})
 }
 
@@ -123,7 +130,8 @@ func printCustomRuleNotes(stderr io.Writer, c *config.File, sets ...string) {
 }
 
 func addRenderRules(render *kingpin.CmdClause, runbooks *string) command {
-	return ruleSetCommand(render.Command("rules", "Print the alerting rules for Prometheus."), runbooks, rules.Render)
+	cmd := render.Command("rules", "Print the alerting rules for Prometheus.")
+	return ruleSetCommand(cmd, runbooks, func(set ruleSet, _ io.Writer) ([]byte, error) { return rules.Render(set.name, set.options) })
 }
 
 func addRenderPrometheusRule(render *kingpin.CmdClause, runbooks *string) command {
@@ -133,7 +141,7 @@ func addRenderPrometheusRule(render *kingpin.CmdClause, runbooks *string) comman
 	cmd.Flag("namespace", "Namespace of the object.").NoEnvar().StringVar(&m.Namespace)
 	cmd.Flag("label", "Label to add to the object, such as release=kube-prometheus. Prometheus uses labels to select rules. "+
 		"Can be repeated.").PlaceHolder("KEY=VALUE").NoEnvar().StringMapVar(&m.Labels)
-	return ruleSetCommand(cmd, runbooks, func(name string, o rules.Options) ([]byte, error) { return m.Render(name, o) })
+	return ruleSetCommand(cmd, runbooks, func(set ruleSet, _ io.Writer) ([]byte, error) { return m.Render(set.name, set.options) })
 }
 
 func addRenderTemplates(render *kingpin.CmdClause) command {
