@@ -184,6 +184,11 @@ func ThresholdNames() []string {
 	return lists.MapNonNil(thresholdSpecs, func(l thresholdSpec) string { return l.name })
 }
 
+// ThresholdKey returns the key that sets a threshold or a native limit, without its section.
+func ThresholdKey(name string) string {
+	return cmp.Or(lists.First(thresholdSpecs, func(s thresholdSpec) bool { return s.name == name }).path, name)
+}
+
 // Effective lists the thresholds that apply to a cluster, in documentation order. It omits thresholds that
 // are not set and have no default. If the number of voters is known, min_available_nodes is capped at that
 // number, so that a single-member cluster can satisfy it.

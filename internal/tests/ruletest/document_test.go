@@ -2,11 +2,12 @@ package ruletest
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/etcd-monitor/etcd-monitor/docs"
+	"github.com/etcd-monitor/etcd-monitor/internal/alerting/rulefile"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/golden"
 )
 
@@ -15,15 +16,16 @@ func TestDocumentedAlertsMatchRules(t *testing.T) {
 	var b strings.Builder
 	b.WriteString(preface)
 	for _, s := range sections {
-		fmt.Fprintf(&b, "\n## %s\n\n%s\n\n| Alert | Severity | After | Summary |\n|---|---|---|---|\n", s.file, s.about)
-		for _, r := range rulesOf(t, s.file) {
-			if r.Alert != "" {
-				fmt.Fprintf(&b, "| [%s](runbooks/%s.md) | %s | %s | %s |\n", r.Alert, docs.RunbookName(r.Alert), r.Labels["severity"], lasting(r), summaryOf(r))
+		fmt.Fprintf(&b, "\n## %s\n\n%s\n\n| Alert | Severity | After | Condition |\n|---|---|---|---|\n", s.file, s.about)
+		sentences := conditionsOf(t, s.file)
+		for i, r := range lists.Filter(rulesOf(t, s.file), func(r rule) bool { return r.Alert != "" }) {
+			condition, problems := withDefaults(sentences[i], s.set, limitsOf(t, s.set, r, 1))
+			for _, problem := range problems {
+				t.Errorf("%s: %s (%s): %s", s.file, r.Alert, r.Labels["severity"], problem)
 			}
+			fmt.Fprintf(&b, "| [%s](runbooks/%s.md) | %s | %s | %s |\n",
+				r.Alert, docs.RunbookName(r.Alert), r.Labels["severity"], lasting(r), strings.ReplaceAll(condition, "|", `\|`))
 		}
-	}
-	if strings.Contains(b.String(), "{{") {
-		t.Error("the document contains a template action that summaryOf does not support")
 	}
 	golden.Check(t, "../docs/alerts.md", b.String())
 }
@@ -32,7 +34,7 @@ const preface = `# Alerts
 
 This page lists every alert, with a link to its runbook. It is generated from the rules by ` + "`make generate`" + `. [Alerting](alerting.md) explains how to load the rules and deliver the alerts.
 
-In the tables, *After* is how long a condition must last before the alert fires. *Kept* is how long the alert stays active afterwards. An alert with several rules has several rows.
+In the tables, *After* is how long a condition must last before the alert fires. *Kept* is how long the alert stays active afterwards. A word in code with a value in parentheses is a [threshold](#thresholds) and its default. An alert with several rules has several rows.
 
 * Prometheus 2.42 or later is required (for ` + "`keep_firing_for`" + `). You can load all three rule files together: their alerts have different names, and [the bundled Alertmanager configuration](alerting.md) mutes native warnings that duplicate the exporter's. Critical alerts from each file page you independently.
 * ` + "`dashboard_url`" + ` is only a path until you set the Grafana address: ` + "`etcd-monitor render rules --dashboard-base-url=https://grafana.example.com`" + `.
@@ -75,14 +77,14 @@ clusters:
 
 [Configuration](configuration.md#monitoring) lists all thresholds and their flags. The limits for the native rules are written into the rule file. To change them, set ` + "`prometheus.native_limits`" + ` and render the rules again.
 
-A latency limit is exact at the bucket boundaries that the reference lists. If a limit lies between two of them, or a stricter one comes first, ` + "`check config`" + ` and the log name the limit that applies. If Prometheus stores only native histograms, probes up to 16 % faster than their limit may count as slow. [Members in distant regions](performance.md#members-in-distant-regions) need higher limits.
+A limit for etcd's own latencies, such as those of its disk, is exact at the bucket boundaries that the reference lists. If a limit lies between two of them, or a stricter one comes first, ` + "`check config`" + ` and the log name the limit that applies. [Members in distant regions](performance.md#members-in-distant-regions) need higher limits.
 `
 
-var sections = []struct{ file, about string }{
-	{exporterRules, "These are the exporter's rules. They require only the exporter's metrics. Alerts based on the members' own metrics (disks, requests, watchers, memory) require the [digest](metrics.md#digest), the selection of those metrics that the exporter copies. The digest is enabled by default."},
-	{nativeRules, "These are the *native* rules. They require only the metrics that etcd itself serves (3.4 to 3.7), which Prometheus scrapes from the members or through the exporter's `/proxy`. They [replace etcd's mixin](migrating.md).\n\nGive the targets a `cluster` label, so that `up` has it too. An external label is not enough. Without the target label, the job name is used as the cluster name, and recorded series have a `job` label in place of `cluster`. Alerts for two clusters with the same job name are then merged. A member is identified by `instance`, and by `pod` or `member` if the targets have those labels. The `via` label is `proxy` for members that are scraped through the exporter.\n\nEtcdServerAlarmActive and EtcdServerCPUHigh require etcd 3.6. Before 3.7, EtcdServerGRPCRequestsSlow requires etcd to run with `--metrics=extensive`."},
-	{apiServerRules, "These rules require only the Kubernetes API server's metrics and the database quota, which you set. See [Managed control planes](kubernetes.md#managed-control-planes). The other limits are fixed. EtcdAPIServerResourceLarge requires Kubernetes 1.34."},
-	{volumeRules, "These rules require node_exporter's metrics. `render` adds them to the exporter's rules if a cluster has [a data volume](alerting.md#alert-on-disk-space). Their origin is `exporter`, and the labels `instance` and `mountpoint` identify the volume."},
+var sections = []struct{ file, set, about string }{
+	{exporterRules, rulefile.Exporter, "These are the exporter's rules. They require only the exporter's metrics. Alerts based on the members' own metrics (disks, requests, watchers, memory) require the [digest](metrics.md#digest), the selection of those metrics that the exporter copies. The digest is enabled by default."},
+	{nativeRules, rulefile.Native, "These are the *native* rules. They require only the metrics that etcd itself serves (3.4 to 3.7), which Prometheus scrapes from the members or through the exporter's `/proxy`. They [replace etcd's mixin](migrating.md).\n\nGive the targets a `cluster` label, so that `up` has it too. An external label is not enough. Without the target label, the job name is used as the cluster name, and recorded series have a `job` label in place of `cluster`. Alerts for two clusters with the same job name are then merged. A member is identified by `instance`, and by `pod` or `member` if the targets have those labels. The `via` label is `proxy` for members that are scraped through the exporter.\n\nEtcdServerAlarmActive and EtcdServerCPUHigh require etcd 3.6. Before 3.7, EtcdServerGRPCRequestsSlow requires etcd to run with `--metrics=extensive`."},
+	{apiServerRules, rulefile.APIServer, "These rules require only the Kubernetes API server's metrics and the database quota, which you set. See [Managed control planes](kubernetes.md#managed-control-planes). The other limits are fixed. EtcdAPIServerResourceLarge requires Kubernetes 1.34."},
+	{volumeRules, rulefile.DataVolume, "These rules require node_exporter's metrics. `render` adds them to the exporter's rules if a cluster has [a data volume](alerting.md#alert-on-disk-space). Their origin is `exporter`, and the labels `instance` and `mountpoint` identify the volume."},
 }
 
 // lasting returns how long the condition must last, and how long the alert
@@ -96,26 +98,4 @@ func lasting(r rule) string {
 		text += ", kept " + r.KeepFiringFor
 	}
 	return text
-}
-
-var (
-	either = regexp.MustCompile(`\{\{ if [^{}]* \}\}(.*?)\{\{ else \}\}(.*?)\{\{ end \}\}`)
-	gauged = regexp.MustCompile(`\{\{ if \$value \}\}(.*?)(?:\{\{ else \}\}.*?)?\{\{ end \}\}`)
-	recurs = regexp.MustCompile(`\{\{ if printf .*?\{\{ else \}\}(.*?)\{\{ end \}\}`)
-	maybe  = regexp.MustCompile(`\{\{ with \$labels\.(\w+) \}\}([^{}]*)\{\{ \. \}\}([^{}]*)\{\{ end \}\}`)
-	looked = regexp.MustCompile(`\{\{ with printf .*\{\{ end \}\}`)
-	first  = regexp.MustCompile(`\{\{ or \$labels\.(\w+)(?: \$labels\.\w+| "[^"]*")+ \}\}`)
-	label  = regexp.MustCompile(`\{\{ \$labels\.(\w+)(?: \| \w+)? \}\}`)
-	value  = regexp.MustCompile(`\{\{ \$value(?: \| [^{}]+)? \}\}`)
-)
-
-// summaryOf returns the summary, with names in place of the template actions.
-func summaryOf(r rule) string {
-	text := gauged.ReplaceAllString(looked.ReplaceAllString(r.Annotations["summary"], ""), "$1")
-	text = recurs.ReplaceAllString(text, "$1")
-	text = either.ReplaceAllString(strings.ReplaceAll(text, "{{ else if $value }}", " or "), "$1 or $2")
-	text = maybe.ReplaceAllString(text, "$2*$1*$3")
-	text = first.ReplaceAllString(text, "*$1*")
-	text = label.ReplaceAllString(text, "*$1*")
-	return strings.ReplaceAll(value.ReplaceAllString(text, "*N*"), "|", `\|`)
 }
