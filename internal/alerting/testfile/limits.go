@@ -13,7 +13,7 @@ import (
 const QuotaLimit = "quota"
 
 // measuredBy has, for each limit, parts of the names of the metrics that are compared with it. An example fits
-// another limit if these metrics change in proportion. That does not hold for the other limits, such as an age.
+// another limit if these metrics change in proportion. That does not hold for the other limits, such as a share of errors.
 var measuredBy = map[string][]string{
 	config.ThresholdDBQuotaRatioWarning:     {"db_size_bytes", "db_total_size_in_bytes", "census_resource_bytes"},
 	config.ThresholdDBQuotaRatioCritical:    {"db_size_bytes", "db_total_size_in_bytes"},
@@ -27,6 +27,7 @@ var measuredBy = map[string][]string{
 	config.ThresholdMemory:                  {"memory"},
 	config.ThresholdCertificateWarning:      {"certificate_not_after"},
 	config.ThresholdCertificateCritical:     {"certificate_not_after"},
+	config.ThresholdSnapshotMaxAge:          {"snapshot_last_success"},
 	config.ThresholdKeysFallMin:             {"keys_total"},
 	config.LimitPeerRoundTrip:               {"peer_round_trip"},
 	config.LimitRequestDuration:             {"request_duration", "handling_seconds"},

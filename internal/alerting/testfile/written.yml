@@ -193,3 +193,14 @@
   inputs:
     - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="monitor:8080",job="etcd-monitor"}', values: 1x}
     - {series: 'etcd_monitor_certificate_not_after_timestamp_seconds{cluster="prod",instance="monitor:8080",job="etcd-monitor",file="ca.pem",kind="ca",subject="CN=ca"}', values: 171072x}
+
+# promtool's clock starts at 0, so a backup from before that saves simulating a day.
+- alert: EtcdSnapshotTooOld
+  severity: warning
+  kind: snapshot_too_old
+  interval: 60
+  pending: 0
+  limits: {snapshot_max_age_seconds: 100000}
+  inputs:
+    - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="monitor:8080",job="etcd-monitor"}', values: 1x}
+    - {series: 'etcd_monitor_snapshot_last_success_timestamp_seconds{cluster="prod",instance="monitor:8080",job="etcd-monitor"}', values: -101000x}
