@@ -21,6 +21,7 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/golden"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
+	"github.com/etcd-monitor/etcd-monitor/rules"
 )
 
 const extractedExamples = "../internal/alerting/testfile/extracted.yml"
@@ -110,8 +111,12 @@ func extractExample(t *testing.T, a config.BundledAlert, faults []fault) (_ test
 func whyNotExample(t *testing.T, a config.BundledAlert, e testfile.Example) (failure string) {
 	t.Helper()
 	usual := siteWith(t, a.Set, usualLimits)
-	if !slices.ContainsFunc(usual.rules, func(r rule) bool { return isRuleOf(e, r) }) {
+	r, exists := lists.Find(usual.rules, func(r rule) bool { return isRuleOf(e, r) })
+	if !exists {
 		return "no rule has the kind " + e.Kind
+	}
+	if a.Set != rules.APIServer && !slices.Equal(slices.Sorted(maps.Keys(e.Limits)), limitsOf(t, a.Set, r, math.MaxInt)) {
+		return "the rule reads other limits"
 	}
 	if len(e.Limits) > 0 {
 		for _, limits := range []siteLimits{higherLimits, lowerLimits} {
@@ -181,7 +186,7 @@ func examplesOf(t *testing.T, set string, r rule, isRead map[string]bool, f faul
 			for _, in := range test.Inputs {
 				name, labels, err := promql.ParseSeries(in.Series)
 				etcdtest.OK(t, err)
-				if set != "exporter" && !strings.HasPrefix(name, "etcd_apiserver:configured") {
+				if set != rules.Exporter && !strings.HasPrefix(name, "etcd_apiserver:configured") {
 					labels["cluster"] = cmp.Or(labels["cluster"], labels["job"])
 				}
 				c := curve{values: expand(in.Values), step: step, counter: partOf.MatchString(name) || strings.HasSuffix(name, "_total") || strings.HasSuffix(name, "_failures")}
@@ -246,7 +251,7 @@ func defaultLimits(t *testing.T, set string, r rule) map[string]float64 {
 	limits := map[string]float64{}
 	for _, name := range limitsOf(t, set, r, math.MaxInt) {
 		limits[name] = lists.First(config.NativeLimits(), func(l config.Threshold) bool { return l.Name == name }).Value
-		if set == "exporter" {
+		if set == rules.Exporter {
 			limits[name] = config.Thresholds{}.Value(name)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // limitUses matches the places where a rule reads a limit: a selector of thresholds, or a slot in a native rule's form.
-var limitUses = regexp.MustCompile(`threshold\{[^}]*\bname=~?"([^"]+)"|«limit:(\w+)=`)
+var limitUses = regexp.MustCompile(`:threshold\{[^}]*\bname=~?"([^"]+)"|«limit:(\w+)=`)
 
 // formsOf returns the rules of a set with slots for their limits, but with the bundled labels.
 var formsOf = cached(func(set string) (f parsed) {
@@ -39,8 +39,7 @@ func limitsOf(t *testing.T, set string, alert rule, depth int) (names []string) 
 	level := lists.Filter(forms.rules, func(r rule) bool {
 		return r.Alert == alert.Alert && r.Labels["severity"] == alert.Labels["severity"] && r.Labels["kind"] == alert.Labels["kind"]
 	})
-	// The record of all thresholds reads every limit, whichever an alert selects from it.
-	visited := map[string]bool{"etcd_monitor:threshold": true}
+	visited := map[string]bool{}
 	for ; len(level) > 0 && depth >= 0; depth-- {
 		var next []rule
 		for _, r := range level {
