@@ -99,14 +99,10 @@
   severity: warning
   kind: backend_commit_slow
   interval: 60
-  pending: 1
+  pending: 0
   limits: {backend_commit_p99_seconds: 0.25}
   inputs:
-    - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x'}
-    - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",instance="a:8080",job="etcd-monitor",le="0.256",member="m1"}', values: '0+98x'}
-    - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",instance="a:8080",job="etcd-monitor",le="0.512",member="m1"}', values: '0+100x'}
-    - {series: 'etcd_monitor_member_backend_commit_duration_seconds_bucket{cluster="prod",instance="a:8080",job="etcd-monitor",le="+Inf",member="m1"}', values: '0+100x'}
-    - {series: 'etcd_monitor_member_backend_commit_duration_seconds_count{cluster="prod",instance="a:8080",job="etcd-monitor",member="m1"}', values: '0+100x'}
+    - {series: 'etcd_monitor_member_backend_commit_p99_floor_seconds{cluster="prod",instance="a:8080",job="etcd-monitor",member="m1"}', values: '0.256x'}
 
 - alert: EtcdBenchmarkFailing
   severity: warning
@@ -310,10 +306,10 @@
   pending: 31
   inputs:
     - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x'}
-    - {series: 'etcd_monitor_member_grpc_requests_total{cluster="prod",code="OK",instance="a:8080",job="etcd-monitor",member="m1",method="Put",service="etcdserverpb.KV"}', values: '0+5400x'}
-    - {series: 'etcd_monitor_member_grpc_requests_total{cluster="prod",code="Unavailable",instance="a:8080",job="etcd-monitor",member="m1",method="Put",service="etcdserverpb.KV"}', values: '0+600x'}
-    - {series: 'etcd_monitor_member_grpc_requests_total{cluster="prod",code="OK",instance="b:8080",job="etcd-monitor",member="m1",method="Put",service="etcdserverpb.KV"}', values: '0+5400x'}
-    - {series: 'etcd_monitor_member_grpc_requests_total{cluster="prod",code="Unavailable",instance="b:8080",job="etcd-monitor",member="m1",method="Put",service="etcdserverpb.KV"}', values: '0+600x'}
+    - {series: 'etcd_monitor_member_requests_total{cluster="prod",instance="a:8080",job="etcd-monitor",member="m1"}', values: '0+6000x'}
+    - {series: 'etcd_monitor_member_request_errors_total{cluster="prod",instance="a:8080",job="etcd-monitor",member="m1"}', values: '0+600x'}
+    - {series: 'etcd_monitor_member_requests_total{cluster="prod",instance="b:8080",job="etcd-monitor",member="m1"}', values: '0+6000x'}
+    - {series: 'etcd_monitor_member_request_errors_total{cluster="prod",instance="b:8080",job="etcd-monitor",member="m1"}', values: '0+600x'}
 
 - alert: EtcdGRPCErrorBudgetBurn
   severity: warning
@@ -322,11 +318,10 @@
   pending: 1
   limits: {max_error_ratio: 0.05}
   inputs:
-    - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x'}
-    - {series: 'etcd_monitor_member_grpc_requests_total{cluster="prod",code="OK",instance="a:8080",job="etcd-monitor",member="m1",method="Put",service="etcdserverpb.KV"}', values: '0+5400x'}
-    - {series: 'etcd_monitor_member_grpc_requests_total{cluster="prod",code="Unavailable",instance="a:8080",job="etcd-monitor",member="m1",method="Put",service="etcdserverpb.KV"}', values: '0+600x'}
-    - {series: 'etcd_monitor_member_grpc_requests_total{cluster="prod",code="OK",instance="b:8080",job="etcd-monitor",member="m1",method="Put",service="etcdserverpb.KV"}', values: '0+5400x'}
-    - {series: 'etcd_monitor_member_grpc_requests_total{cluster="prod",code="Unavailable",instance="b:8080",job="etcd-monitor",member="m1",method="Put",service="etcdserverpb.KV"}', values: '0+600x'}
+    - {series: 'etcd_monitor_member_requests_total{cluster="prod",instance="a:8080",job="etcd-monitor",member="m1"}', values: '0+6000x'}
+    - {series: 'etcd_monitor_member_request_errors_total{cluster="prod",instance="a:8080",job="etcd-monitor",member="m1"}', values: '0+600x'}
+    - {series: 'etcd_monitor_member_requests_total{cluster="prod",instance="b:8080",job="etcd-monitor",member="m1"}', values: '0+6000x'}
+    - {series: 'etcd_monitor_member_request_errors_total{cluster="prod",instance="b:8080",job="etcd-monitor",member="m1"}', values: '0+600x'}
 
 - alert: EtcdGRPCErrorsSlowBurn
   severity: warning
@@ -334,8 +329,8 @@
   interval: 60
   pending: 181
   inputs:
-    - {series: 'etcd_monitor_member_grpc_requests_total{cluster="prod",code="OK",instance="a:8080",job="etcd-monitor",member="m1",method="Put",service="etcdserverpb.KV"}', values: '0+996x'}
-    - {series: 'etcd_monitor_member_grpc_requests_total{cluster="prod",code="Unavailable",instance="a:8080",job="etcd-monitor",member="m1",method="Put",service="etcdserverpb.KV"}', values: '0+4x'}
+    - {series: 'etcd_monitor_member_requests_total{cluster="prod",instance="a:8080",job="etcd-monitor",member="m1"}', values: '0+1000x'}
+    - {series: 'etcd_monitor_member_request_errors_total{cluster="prod",instance="a:8080",job="etcd-monitor",member="m1"}', values: '0+4x'}
 
 - alert: EtcdKeysFell
   severity: warning
@@ -350,26 +345,25 @@
   kind: latency_slo_burn
   interval: 60
   pending: 31
-  limits: {max_latency_seconds: 0.1}
   inputs:
     - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x'}
-    - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",instance="a:8080",job="etcd-monitor",le="0.1",member="m1",op="write"}', values: '0+54x'}
     - {series: 'etcd_monitor_probes_answered_total{cluster="prod",instance="a:8080",job="etcd-monitor",member="m1",op="write"}', values: '0+60x'}
-    - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",instance="a:8080",job="etcd-monitor",le="0.1",member="m2",op="write"}', values: '0+54x'}
+    - {series: 'etcd_monitor_probes_slow_total{cluster="prod",instance="a:8080",job="etcd-monitor",member="m1",op="write"}', values: '0+6x'}
     - {series: 'etcd_monitor_probes_answered_total{cluster="prod",instance="a:8080",job="etcd-monitor",member="m2",op="write"}', values: '0+60x'}
-    - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",instance="a:8080",job="etcd-monitor",le="0.1",member="m3",op="write"}', values: '0+60x'}
+    - {series: 'etcd_monitor_probes_slow_total{cluster="prod",instance="a:8080",job="etcd-monitor",member="m2",op="write"}', values: '0+6x'}
     - {series: 'etcd_monitor_probes_answered_total{cluster="prod",instance="a:8080",job="etcd-monitor",member="m3",op="write"}', values: '0+60x'}
+    - {series: 'etcd_monitor_probes_slow_total{cluster="prod",instance="a:8080",job="etcd-monitor",member="m3",op="write"}', values: '0x'}
 
 - alert: EtcdLatencySLOBurn
   severity: warning
   kind: latency_slo_burn
   interval: 60
   pending: 181
-  limits: {max_latency_seconds: 0.1}
   inputs:
     - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x'}
     - {series: 'etcd_monitor_probe_duration_seconds_bucket{cluster="prod",instance="a:8080",job="etcd-monitor",le="0.1",member="m1",op="write"}', values: '0+970x'}
     - {series: 'etcd_monitor_probes_answered_total{cluster="prod",instance="a:8080",job="etcd-monitor",member="m1",op="write"}', values: '0+970x'}
+    - {series: 'etcd_monitor_probes_slow_total{cluster="prod",instance="a:8080",job="etcd-monitor",member="m1",op="write"}', values: '0x'}
     - {series: 'etcd_monitor_probe_errors_total{cluster="prod",instance="a:8080",job="etcd-monitor",member="m1",op="write",reason="other"}', values: '0+30x'}
 
 - alert: EtcdLearnerStuck
@@ -415,7 +409,7 @@
   interval: 15
   pending: 0
   inputs:
-    - {series: 'etcd_monitor_member_up{cluster="prod",instance="a:8080",job="etcd-monitor",member="m2"}', values: '0x'}
+    - {series: 'etcd_monitor_member_down{cluster="prod",instance="a:8080",job="etcd-monitor",member="m2"}', values: '1x'}
 
 - alert: EtcdMemberRestarting
   severity: warning
@@ -465,7 +459,6 @@
   kind: metrics_missing
   interval: 60
   pending: 5
-  limits: {max_latency_seconds: 0.1}
   inputs:
     - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x'}
     - {series: 'etcd_monitor_scrape_collector_success{cluster="prod",collector="database",instance="a:8080",job="etcd-monitor"}', values: '1x'}
@@ -500,12 +493,15 @@
     - {series: 'up{instance="node-1",job="etcd-monitor"}', values: '1x9 0x'}
     - {series: 'etcd_monitor_build_info{instance="node-1",job="etcd-monitor",version="1.0.0"}', values: '1x9 stale'}
     - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="node-1",job="etcd-monitor"}', values: '1x9 stale'}
+    - {series: 'etcd_monitor_cluster_identity{cluster="prod",instance="node-1",job="etcd-monitor",subject="name"}', values: '1x9 stale'}
     - {series: 'up{instance="node-2",job="etcd-monitor"}', values: '1x'}
     - {series: 'etcd_monitor_build_info{instance="node-2",job="etcd-monitor",version="1.0.0"}', values: '1x'}
     - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="node-2",job="etcd-monitor"}', values: '0x'}
+    - {series: 'etcd_monitor_cluster_identity{cluster="prod",instance="node-2",job="etcd-monitor",subject="name"}', values: '1x'}
     - {series: 'up{instance="node-3",job="etcd-monitor"}', values: '1x'}
     - {series: 'etcd_monitor_build_info{instance="node-3",job="etcd-monitor",version="1.0.0"}', values: '1x'}
     - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="node-3",job="etcd-monitor"}', values: '1x'}
+    - {series: 'etcd_monitor_cluster_identity{cluster="prod",instance="node-3",job="etcd-monitor",subject="name"}', values: '1x'}
 
 - alert: EtcdMonitorLabelsReplaced
   severity: warning
@@ -637,12 +633,10 @@
   severity: warning
   kind: peer_round_trip_slow
   interval: 60
-  pending: 1
+  pending: 0
   limits: {max_latency_seconds: 0.1}
   inputs:
-    - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",instance="a:8080",job="etcd-monitor",le="0.2048",member="m1",peer="m2"}', values: '0+3x'}
-    - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",instance="a:8080",job="etcd-monitor",le="0.4096",member="m1",peer="m2"}', values: '0+15x'}
-    - {series: 'etcd_monitor_member_peer_round_trip_duration_seconds_bucket{cluster="prod",instance="a:8080",job="etcd-monitor",le="+Inf",member="m1",peer="m2"}', values: '0+15x'}
+    - {series: 'etcd_monitor_member_peer_round_trip_p25_floor_seconds{cluster="prod",instance="a:8080",job="etcd-monitor",member="m1",peer="m2"}', values: '0.2048x'}
 
 - alert: EtcdProbeLatencyHigh
   severity: warning
@@ -1134,16 +1128,6 @@
   inputs:
     - {series: 'etcd_monitor_snapshots_readable{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '0x'}
 
-- alert: EtcdSnapshotTooOld
-  severity: warning
-  kind: snapshot_too_old
-  interval: 60
-  pending: 1561
-  limits: {snapshot_max_age_seconds: 93600}
-  inputs:
-    - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x'}
-    - {series: 'etcd_monitor_snapshot_last_success_timestamp_seconds{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '0x'}
-
 - alert: EtcdSnapshotUnproven
   severity: warning
   kind: snapshot_unproven
@@ -1176,7 +1160,7 @@
   kind: wal_fsync_slow
   interval: 60
   pending: 5
-  limits: {max_latency_seconds: 0.1, wal_fsync_p99_seconds_critical: 0.5}
+  limits: {wal_fsync_p99_seconds_critical: 0.5}
   inputs:
     - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x'}
     - {series: 'etcd_monitor_member_wal_fsync_duration_seconds_bucket{cluster="prod",instance="a:8080",job="etcd-monitor",le="0.064",member="m1"}', values: '0+985x'}
@@ -1226,10 +1210,9 @@
   severity: warning
   kind: watcher_explosion
   interval: 60
-  pending: 4320
+  pending: 4321
   limits: {watchers: 10000}
   inputs:
-    - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x'}
     - {series: 'etcd_monitor_member_watchers{cluster="prod",instance="a:8080",job="etcd-monitor",member="m1"}', values: '18700+2x'}
     - {series: 'etcd_monitor_member_watchers{cluster="prod",instance="a:8080",job="etcd-monitor",member="m2"}', values: '5000x'}
 

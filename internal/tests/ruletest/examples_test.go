@@ -194,9 +194,12 @@ func examplesOf(t *testing.T, set string, r rule, isRead map[string]bool, f faul
 					c.values, c.continues = c.values[:known], true
 				}
 				c = c.resampled(realistic(step))
+				if !isRead[name] || !concerns(labels, alert, narrow) || !slices.ContainsFunc(c.values, isSample) {
+					continue
+				}
 
-				switch last := c.values[len(c.values)-1]; {
-				case !isRead[name] || !concerns(labels, alert, narrow) || !slices.ContainsFunc(c.values, isSample):
+				last := c.values[len(c.values)-1]
+				switch {
 				case name == "etcd_apiserver:configured_quota_bytes":
 					e.Limits[testfile.QuotaLimit] = last
 				case name == "etcd_monitor_threshold":
