@@ -177,7 +177,7 @@
   severity: warning
   kind: cluster_not_observed
   interval: 60
-  pending: 12
+  pending: 11
   inputs:
     - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x10 stale'}
 
@@ -458,7 +458,7 @@
   severity: warning
   kind: metrics_missing
   interval: 60
-  pending: 5
+  pending: 0
   inputs:
     - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x'}
     - {series: 'etcd_monitor_scrape_collector_success{cluster="prod",collector="database",instance="a:8080",job="etcd-monitor"}', values: '1x'}
