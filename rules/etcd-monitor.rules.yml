@@ -2934,9 +2934,10 @@ groups:
       # EtcdMonitorDown can mute the alert.
       - alert: EtcdClusterNoLongerObserved
         # Fires when a cluster that an exporter reported in the last hour is no longer reported.
-        expr: >-
+        expr: |-
           (
-            group by (cluster, job, instance) (etcd_monitor:exporter_missed)
+            # This holds pages, so one lost scrape does not count.
+            group by (cluster, job, instance) (etcd_monitor:exporter_missed and on (cluster) etcd_monitor:unobserved)
             or on (cluster) group by (cluster) (last_over_time(etcd_monitor_cluster_up[1h]))
           )
           unless on (cluster) (etcd_monitor_cluster_up or etcd_monitor_cluster_quorum_unknown)

@@ -141,6 +141,7 @@ spec:
         # because without clients no error rate would show them.
         # Tested in rules/tests/native_members_quorum.yml.
         - alert: EtcdServerQuorumLost
+          # Fires when no scraped voting member has a leader, or the cluster has lost it four times in ten minutes.
           expr: |-
             # starts
             max by (cluster, via) (label_replace(label_join(
@@ -180,8 +181,8 @@ spec:
                 label_replace(last_over_time(etcd_server:target[1h]), "host", "$1", "instance", "(.*?)(:[0-9]+)?")
                 and on (via, host, server_id) label_replace(etcd_server_id, "host", "$1", "instance", "(.*?)(:[0-9]+)?")
               , "was", "", "job"), "job", "", "cluster", ".+")
-              # An exporter dropped the cluster at about the same time.
-              or ((last_over_time(etcd_server:member[15m]) or etcd_server:partly_unseen) and on (cluster) etcd_monitor:cluster_removed)
+              # An exporter dropped the cluster at about the same time. The offset selects a later rule's previous result.
+              or ((last_over_time(etcd_server:member[15m]) or etcd_server:partly_unseen offset 1ms) and on (cluster) etcd_monitor:cluster_removed)
               # The result is kept for the hour in which the targets would count as missing.
               or (etcd_server:cluster_retired and on (cluster, job, via) last_over_time(etcd_server:member[1h]))
             )
@@ -193,6 +194,7 @@ spec:
         # is down, because their state is unknown and EtcdMonitorDown pages once for all those clusters.
         # Tested in rules/tests/native_members_quorum.yml and native_members_crash_loop.yml.
         - alert: EtcdServerClusterUnreachable
+          # Fires when no voting member can be scraped, or only between repeated crashes.
           expr: |-
             group by (cluster, via) (label_replace(label_join(
               # starts
@@ -237,9 +239,9 @@ spec:
             run_on: any etcd host in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterUnreachable.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-        # The cluster works, but one member is cut off from it. If no member has a
-        # leader, EtcdServerQuorumLost fires instead.
+        # If no member has a leader, EtcdServerQuorumLost fires instead.
         - alert: EtcdServerMemberNoLeader
+          # Fires when a voting member has no leader while another has one.
           expr: |-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               (etcd_server:has_leader or last_over_time(etcd_server:has_leader[1m])) == 0
@@ -260,6 +262,7 @@ spec:
         # A reboot takes about three minutes. A member that is back at a new address, or that an
         # exporter knows to be removed, is not down, even if discovery still lists its old address.
         - alert: EtcdServerMemberDown
+          # Fires when a known member cannot be scraped.
           expr: |-
             group by (cluster, via, instance, pod, member) (label_replace(label_join(
               etcd_server:target and on (cluster, job, instance) max by (cluster, job, instance) (up) == 0
@@ -279,6 +282,7 @@ spec:
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
         # A peer without a target was dropped by discovery, or was added and never started.
         - alert: EtcdServerMemberMissing
+          # Fires when the members have a peer that is not a known target.
           expr: |-
             group by (cluster, via, server_id) (label_replace(label_join(
               etcd_server:peer unless on (cluster, job, via, server_id) etcd_server:member
@@ -317,9 +321,9 @@ spec:
             , "was", "", "job"), "job", "", "cluster", ".+")
         # Tested in rules/tests/native_members_quorum.yml.
         - alert: EtcdServerMultipleLeaders
+          # Fires when two members of one cluster claim to be the leader.
           expr: |-
             # starts
-            # Two members of the same cluster claim to be the leader.
             max by (cluster, via) (label_replace(label_join(
               etcd_server:rival_leaders
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
@@ -348,6 +352,7 @@ spec:
         # alerts are merged. Last values count only if no leader is
         # being scraped, or a leader that has just been replaced would count too.
         - alert: EtcdServerMultipleLeaders
+          # Fires when several leaders are scraped under one cluster name.
           expr: |-
             max by (cluster, via) (label_replace(label_join(
               count by (cluster, job, via) (
@@ -386,6 +391,7 @@ spec:
         # forgotten. The range bridges failed scrapes. In etcd 3.5, a learner that joined
         # through a snapshot reports 0, so only the exporter can detect it.
         - alert: EtcdServerLearnerStuck
+          # Fires when a member is a learner.
           expr: |-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               last_over_time(etcd_server_is_learner[5m])
@@ -404,6 +410,7 @@ spec:
         # An upgrade should be finished within a day. Programs that only link etcd's packages
         # export a version too, but no ID.
         - alert: EtcdServerVersionSkew
+          # Fires when the members run different versions.
           expr: |-
             count by (cluster, via) (group by (cluster, via, server_version) (label_replace(label_join(
               last_over_time(etcd_server_version[5m]) and on (cluster, job, instance) last_over_time(etcd_server_id[5m])
@@ -491,12 +498,10 @@ spec:
             max by (cluster, job, via, server_id) (label_replace(label_join(
               topk by (cluster, job, instance) (1, last_over_time(etcd_server_id[1h]))
               * on (cluster, job, instance) group_left () max by (cluster, job, instance) (
-                
-              last_over_time(etcd_server_leader_changes_seen_total[1h]) - min_over_time(etcd_server_leader_changes_seen_total[1h])
-              or label_replace(
-                changes(etcd_server_leader_changes_seen_total[1h]) - 2 * resets(etcd_server_leader_changes_seen_total[1h])
-              , "across", "restarts", "", "")
-
+                last_over_time(etcd_server_leader_changes_seen_total[1h]) - min_over_time(etcd_server_leader_changes_seen_total[1h])
+                or label_replace(
+                  changes(etcd_server_leader_changes_seen_total[1h]) - 2 * resets(etcd_server_leader_changes_seen_total[1h])
+                , "across", "restarts", "", "")
               )
             , "was", "", "job"), "job", "", "cluster", ".+"))
         # A member's counter also rises when it finds the same leader again. So a count must be reached
@@ -522,6 +527,7 @@ spec:
         # The limit allows for a rolling restart of three members. It rises by one for each
         # additional member that the cluster had in that hour, even if its target is gone now.
         - alert: EtcdServerLeaderFlapping
+          # Fires when leader changes in an hour exceed `max_leader_changes_per_hour`, plus one for each member beyond three.
           expr: |-
             max by (cluster, via) (label_replace(label_join(
               etcd_server:leader_changes:count1h
@@ -551,6 +557,7 @@ spec:
         # loop. Members can also crash in turn, and etcd does not tell a stop from a crash, so a fourth
         # restart counts.
         - alert: EtcdServerRestarting
+          # Fires when a member restarts four times in an hour, or three times outside rolling restarts.
           expr: |-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               resets(process_cpu_seconds_total[1h]) >= 3
@@ -613,6 +620,7 @@ spec:
         # half the election timeout. A process that gets no CPU time measures slow syncs too, so the
         # texts do not blame the disk.
         - alert: EtcdServerWALFsyncSlow
+          # Fires when the p99 of WAL syncs reaches `wal_fsync_p99_seconds_warning`.
           expr: |-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               etcd_server:wal_fsync_seconds:p99_floor >= 0.1
@@ -658,6 +666,7 @@ spec:
             , "was", "", "job"), "job", "", "cluster", ".+")) / 0.512 > bool 0.5
         # Tested in rules/tests/native_latency.yml and native_all_unseen.yml.
         - alert: EtcdServerWALFsyncSlow
+          # Fires when the p99 of WAL syncs reaches `wal_fsync_p99_seconds_critical`, except during a defragmentation.
           expr: |-
             # starts
             (
@@ -730,6 +739,7 @@ spec:
         # is recorded for five minutes, so three within an hour stay in the range until `for` has elapsed.
         # That is the `for` of the exporter's alert, which must arrive in time to mute this one.
         - alert: EtcdServerMemberStalling
+          # Fires when a WAL sync takes over a second in three separate minutes of an hour.
           expr: |-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               changes(etcd_server:stall_timestamp_seconds[1h]) + 1 >= 3
@@ -763,6 +773,7 @@ spec:
             )
         # According to etcd's documentation, 25 ms is healthy.
         - alert: EtcdServerBackendCommitSlow
+          # Fires when the p99 of database commits reaches `backend_commit_p99_seconds`.
           expr: |-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               etcd_server:backend_commit_seconds:p99_floor >= 0.25
@@ -786,6 +797,7 @@ spec:
         # probe that hung for an hour fades from it within five minutes, and `for` is longer than that.
         # keep_firing_for lasts until the fault has left the ranges of the alerts that this one mutes.
         - alert: EtcdServerPeerRoundTripSlow
+          # Fires when three quarters of the round trips to a peer reach `peer_round_trip_p99_seconds`.
           expr: |-
             max by (cluster, via, instance, pod, member, peer) (label_replace(label_replace(label_join(
               0.0001 * 2 ^ (ceil(log2((
@@ -815,6 +827,7 @@ spec:
           expr: |-
             max by (cluster, job, via, instance, pod, member) (increase(etcd_server_heartbeat_send_failures_total[2m])) > bool 1 and on (cluster, job, instance) etcd_server:heartbeats_late
         - alert: EtcdServerHeartbeatSendFailures
+          # Fires when a leader sends more than 5 late heartbeats in five minutes.
           expr: |-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               etcd_server:heartbeats_late
@@ -872,6 +885,7 @@ spec:
         # for. EtcdServerPeerRoundTripSlow judges the distance itself. A member that is starved of CPU
         # time can look distant too, which the runbook states as a limit.
         - alert: EtcdServerSlowApplies
+          # Fires when more than 0.1 requests per second take over 100 ms, and distance does not explain it.
           expr: |-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               rate(etcd_server_slow_apply_total[5m]) > 0.1
@@ -903,6 +917,7 @@ spec:
           expr: |-
             max by (cluster, job, via, instance, pod, member) (increase(etcd_server_slow_read_indexes_total[2m])) > bool 1 and on (cluster, job, instance) etcd_server:read_index_slow
         - alert: EtcdServerSlowReadIndex
+          # Fires when a member has more than 5 slow linearizable reads in five minutes, without an election or distant peers.
           expr: |-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               etcd_server:read_index_slow
@@ -928,14 +943,14 @@ spec:
       rules:
         # Unary requests of clients. Streams are left out, because a watch that its client
         # closes counts as an error. etcd exports every code for every method, some 700 series
-        # that are nearly all 0, so only this rule reads all of them, and it keeps the failures that
-        # occur.
+        # that are nearly all 0, so only this rule reads all of them, and it keeps those that
+        # rise. It skips two codes that etcd never returns. An idle member still has the series of KV.
         - record: etcd_server:grpc_responses:rate5m
           expr: |-
-            sum by (cluster, job, via, method, grpc_code) (label_replace(label_replace(label_join(
+            sum by (cluster, job, via, instance, method, grpc_code) (label_replace(label_replace(label_join(
               max by (cluster, job, via, instance, grpc_service, grpc_method, grpc_code) (
-                rate(grpc_server_handled_total{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code="OK"}[5m])
-                or rate(grpc_server_handled_total{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code!="OK"}[5m]) > 0
+                rate(grpc_server_handled_total{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code!~"Aborted|AlreadyExists"}[5m]) > 0
+                or rate(grpc_server_handled_total{grpc_service="etcdserverpb.KV", grpc_type="unary", grpc_code="OK"}[5m])
               )
             , "was", "", "job"), "job", "", "cluster", ".+"), "method", "$1", "grpc_method", "(.*)"))
         # Request latency per method. etcd has these metrics only with
@@ -981,6 +996,7 @@ spec:
         # calls ReadonlyTxn is a Txn to gRPC. etcd's histogram has the same buckets as that of
         # syncs, so the limit is compared with the lower bound of the percentile's bucket.
         - alert: EtcdServerGRPCRequestsSlow
+          # Fires when a method's p99 latency reaches `request_p99_seconds`, with at least one request per second.
           expr: |-
             max by (cluster, via, method) (label_replace(label_join(
               etcd_server:request_duration_seconds:p99
@@ -1030,17 +1046,26 @@ spec:
               and on (cluster, job, server_id) label_replace(etcd_network_active_peers == 1, "server_id", "$1", "Remote", "(.*)")
             , "was", "", "job"), "job", "", "cluster", ".+"))
         # Whether requests failed at half that rate or more in the last two minutes, 1 or 0. That is unknown
-        # if a member that had failures can no longer be scraped.
+        # if a member that had failures can no longer be scraped. Administrative methods have most of the
+        # series and hardly any requests, so their recorded rate stands in.
         - record: etcd_server:grpc_errors:ongoing
           expr: |-
-            sum by (cluster, job, via) (label_replace(label_join(
-              rate(grpc_server_handled_total{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss"}[2m])
-            , "was", "", "job"), "job", "", "cluster", ".+")) > bool on (cluster, job, via) 0.0072 * etcd_server:grpc_requests:rate5m unless on (cluster, job, via) label_replace(label_join(
-              rate(grpc_server_handled_total{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss"}[5m]) > 0
-              unless on (cluster, job, instance) grpc_server_handled_total{grpc_type="unary", grpc_code="OK"}
-            , "was", "", "job"), "job", "", "cluster", ".+")
+            sum by (cluster, job, via) (
+              label_replace(label_join(
+                rate(grpc_server_handled_total{grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss",
+                  grpc_method=~"Range|Put|DeleteRange|Txn|Compact|Lease.*|Authenticate|MemberList|Status|Alarm"}[2m])
+              , "was", "", "job"), "job", "", "cluster", ".+")
+              or on (method) etcd_server:grpc_responses:rate5m{grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss",
+                method!~"Range|Put|DeleteRange|Txn|Compact|Lease.*|Authenticate|MemberList|Status|Alarm"}
+            ) > bool on (cluster, job, via) 0.0072 * etcd_server:grpc_requests:rate5m unless on (cluster, job, via) (
+              etcd_server:grpc_responses:rate5m{grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss"}
+              unless on (cluster, job, via, instance) label_replace(label_join(
+                grpc_server_handled_total{grpc_service="etcdserverpb.KV", grpc_type="unary", grpc_code="OK"}
+              , "was", "", "job"), "job", "", "cluster", ".+")
+            )
         # Tested in rules/tests/native_requests.yml.
         - alert: EtcdServerGRPCErrorBudgetBurn
+          # Fires when over 1.44% of requests fail in both five minutes and an hour, with more than one request per second.
           expr: |-
             # starts
             (
@@ -1089,6 +1114,10 @@ spec:
             run_on: any etcd host in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+    # Requests over hours.
+    - name: etcd-native-requests-trends
+      interval: 1m
+      rules:
         # 5 % of the error budget in six hours, or 10 % in a day, if requests have been recorded for
         # that long.
         - record: etcd_server:grpc_errors:slow_burn
@@ -1105,6 +1134,7 @@ spec:
         # An outage that had its own alert stays in the long windows after its repair. It
         # counts only if the failures go on.
         - alert: EtcdServerGRPCErrorsSlowBurn
+          # Fires when over 0.6% of requests fail in six hours, or 0.3% in a day, and failures continue.
           expr: |-
             max by (cluster, via) (label_replace(label_join(
               etcd_server:grpc_errors:slow_burn
@@ -1162,6 +1192,7 @@ spec:
         # one alert. In a nearly idle cluster, one or two slow writes in five minutes are not enough.
         # With native histograms, the number of proposals replaces the number of writes.
         - alert: EtcdServerWritesSlow
+          # Fires when over 10% of a member's writes take more than a second.
           expr: |-
             max by (cluster, via) (label_replace(label_join(
               etcd_server:writes_slow:ratio5m > 0.1
@@ -1192,6 +1223,7 @@ spec:
         # `for` of two minutes keeps the first scrape of a new member from firing.
         # During a defragmentation, all writes wait.
         - alert: EtcdServerProposalsPending
+          # Fires when a member's pending proposals stay above `max_pending_proposals` for three minutes.
           expr: |-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               min_over_time(etcd_server_proposals_pending[3m]) > 100
@@ -1216,6 +1248,7 @@ spec:
         # Each election causes a burst of failures. In a rolling restart, these bursts could
         # together outlast `for`.
         - alert: EtcdServerProposalsFailing
+          # Fires when more than 5 proposals fail in five minutes on a member with a stable leader.
           expr: |-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               increase(etcd_server_proposals_failed_total[5m]) > 5
@@ -1245,6 +1278,7 @@ spec:
         # values come from one scrape of one process, so they are consistent. During a
         # defragmentation nothing is applied.
         - alert: EtcdServerApplyLag
+          # Fires when a member has more than 1000 committed entries left to apply.
           expr: |-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               last_over_time(etcd_server_proposals_committed_total[3m]) - last_over_time(etcd_server_proposals_applied_total[3m]) > 1000
@@ -1265,6 +1299,7 @@ spec:
         # second. A snapshot that is sent at the second attempt therefore fires
         # nothing.
         - alert: EtcdServerSnapshotSendFailing
+          # Fires when sending a snapshot to a peer has failed again in the last 15 minutes.
           expr: |-
             max by (cluster, via, instance, pod, member, peer) (label_replace(label_replace(label_join(
               increase(etcd_network_snapshot_send_failures[15m]) > 0
@@ -1285,6 +1320,7 @@ spec:
         # A quota of -1 means none. etcd compares the quota with the size of the file,
         # free pages included.
         - alert: EtcdServerDatabaseNearQuota
+          # Fires when the database file exceeds `db_quota_ratio_warning` of its quota.
           expr: |-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               last_over_time(etcd_mvcc_db_total_size_in_bytes[3m]) / (last_over_time(etcd_server_quota_backend_bytes[3m]) > 0) > 0.8
@@ -1303,9 +1339,9 @@ spec:
         # This also fires together with EtcdServerAlarmActive, whose metric is lost when the members restart.
         # Tested in rules/tests/native_space.yml and native_all_unseen.yml.
         - alert: EtcdServerDatabaseNearQuota
+          # Fires when the database file exceeds `db_quota_ratio_critical` of its quota.
           expr: |-
             # starts
-            # The file has almost reached the quota.
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               last_over_time(etcd_mvcc_db_total_size_in_bytes[3m]) / (last_over_time(etcd_server_quota_backend_bytes[3m]) > 0) > 0.95
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
@@ -1333,14 +1369,26 @@ spec:
             run_on: the host of {{ or $labels.instance "a member" }} in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-        # The minimum applies to the space that a defragmentation would free: small
+        # The free space of a fragmented file. The minimum applies to that space: small
         # databases do not matter, and a large file may be nearly empty.
+        - record: etcd_server:db_fragmented_bytes
+          expr: |-
+            max by (cluster, job, via, instance, pod, member) (
+              (last_over_time(etcd_mvcc_db_total_size_in_bytes[5m]) - last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[5m]) > 200 * 1024 * 1024)
+              > last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[5m])
+            )
+        # The free space comes back with each compaction, so the alert ends only when the file shrinks,
+        # or has not been fragmented for a day.
         - alert: EtcdServerDatabaseFragmented
+          # Fires when over half of the database file, and over 200 MiB, is free space.
           expr: |-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
-              (last_over_time(etcd_mvcc_db_total_size_in_bytes[5m]) - last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[5m]) > 200 * 1024 * 1024)
-              and 1 - last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[5m]) / last_over_time(etcd_mvcc_db_total_size_in_bytes[5m]) > 0.5
-            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
+              etcd_server:db_fragmented_bytes
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")) or max by (cluster, via, instance, pod, member) (label_replace(label_join(
+              last_over_time(etcd_mvcc_db_total_size_in_bytes[5m]) - last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[5m])
+              and on (cluster, job, instance) last_over_time(etcd_server:db_fragmented_bytes[1d])
+              unless resets(etcd_mvcc_db_total_size_in_bytes[10m]) > 0
+            , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)")) and on (cluster, via, instance, pod, member) ALERTS{alertname="EtcdServerDatabaseFragmented",alertstate="firing"}
           for: 30m
           labels: {severity: info, origin: native, kind: database_fragmented, type: disk_usage}
           annotations:
@@ -1355,10 +1403,12 @@ spec:
         # Since etcd 3.6, etcd_debugging_server_alarms goes up each time an alarm is
         # raised, once for every write in flight, but down by only one when it is
         # disarmed. So it stays above 0 until the member restarts, and then it is gone
-        # even if the alarm is still active. To tell whether an alarm is over, this
-        # records the number of puts at the time the count last rose, or at the last
-        # restart. The first rise is missed if Prometheus stores its scrape between the
-        # evaluations of this rule and the next.
+        # even if the alarm is still active.
+        - record: etcd_server:alarms
+          expr: sum by (cluster, job, instance) (etcd_debugging_server_alarms)
+        # To tell whether an alarm is over, this records the number of puts at the time the count
+        # last rose, or at the last restart. The offset selects the count of the previous evaluation.
+        # That count is recorded first, so that a scrape between the two rules cannot hide a rise.
         - record: etcd_server:puts_at_alarm
           expr: |-
             (
@@ -1369,7 +1419,7 @@ spec:
                   sum by (cluster, job, instance) (etcd_debugging_server_alarms)
                   unless on (cluster, job, instance)
                     sum by (cluster, job, instance) (etcd_debugging_server_alarms)
-                    <= max by (cluster, job, instance) (last_over_time(etcd_server:alarms[1h]))
+                    <= max by (cluster, job, instance) (last_over_time(etcd_server:alarms[1h] offset 1ms))
                 )
               )
               # A restart has reset the number of puts.
@@ -1380,8 +1430,6 @@ spec:
               or max by (cluster, job, instance) (etcd_mvcc_put_total)
             )
             and on (cluster, job, instance) sum by (cluster, job, instance) (etcd_debugging_server_alarms) > 0
-        - record: etcd_server:alarms
-          expr: sum by (cluster, job, instance) (etcd_debugging_server_alarms)
         # Within one process, the alarm count falls only when the alarm is disarmed, and rises again if
         # the alarm is raised again. This records the count that remains after a fall.
         - record: etcd_server:alarm_disarmed
@@ -1410,6 +1458,7 @@ spec:
             , "was", "", "job"), "job", "", "cluster", ".+"), "alarm", "$1", "alarm_type", "(.*)"))
         # Tested in rules/tests/native_space.yml and native_space_alarms.yml.
         - alert: EtcdServerAlarmActive
+          # Fires when a member reports an alarm, and nothing shows that it was disarmed.
           expr: |-
             # starts
             (
@@ -1437,14 +1486,17 @@ spec:
             run_on: any etcd host in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdAlarmActive.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
-        # Every member applies every put, so all of them have the same keys.
+        # Every member applies every put, so all of them have the same keys. Deleted keys count until
+        # they are compacted, so keep_firing_for bridges the dip after an hourly compaction.
         - alert: EtcdServerKeysGrowth
+          # Fires when there are over 100000 keys, more than twice as many as a day ago.
           expr: |-
             max by (cluster, via) (label_replace(label_join(
               last_over_time(etcd_debugging_mvcc_keys_total[5m]) > 100000
               and last_over_time(etcd_debugging_mvcc_keys_total[5m]) > 2 * last_over_time(etcd_debugging_mvcc_keys_total[3m] offset 1d)
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           for: 30m
+          keep_firing_for: 1h
           labels: {severity: info, origin: native, kind: keys_growth, type: disk_usage}
           annotations:
             summary: 'The number of keys in etcd cluster {{ $labels.cluster }} has doubled within a day.'
@@ -1455,17 +1507,21 @@ spec:
             run_on: any etcd host in {{ $labels.cluster }}, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerKeysGrowth.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
+    # Leases over a day.
+    - name: etcd-native-leases
+      interval: 1m
+      rules:
         # An expired lease is revoked on every member, so the revocations already
         # include the expired leases. etcd does not report how many leases it has, but no increase
         # can exceed that number. The increase since the start shows a slow leak, and that of a day
         # survives a restart.
         - alert: EtcdServerLeaseExplosion
+          # Fires when leases granted minus revoked, since a restart or in a day, exceed `leases`.
           expr: |-
             max by (cluster, via) (label_replace(label_join(
               (
                 last_over_time(etcd_debugging_lease_granted_total[3m]) - last_over_time(etcd_debugging_lease_revoked_total[3m])
-                > increase(etcd_debugging_lease_granted_total[1d]) - increase(etcd_debugging_lease_revoked_total[1d])
-                or increase(etcd_debugging_lease_granted_total[1d]) - increase(etcd_debugging_lease_revoked_total[1d])
+                or label_replace(increase(etcd_debugging_lease_granted_total[1d]) - increase(etcd_debugging_lease_revoked_total[1d]), "across", "restarts", "", "")
               ) > 100000
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
           for: 15m
@@ -1483,7 +1539,7 @@ spec:
     - name: etcd-native-growth
       rules:
         # The file, and the part of it in use, as fractions of the quota.
-        # etcd-monitor.rules.yml has the same records as this group, and explains them.
+        # etcd-monitor.rules.yml makes the same forecasts as this group, and explains them.
         - record: etcd_server:db_file_ratio
           expr: |-
             max by (cluster, job, via, instance, pod, member) (label_replace(label_join(
@@ -1498,6 +1554,15 @@ spec:
           expr: etcd_server:db_file_ratio - min_over_time(etcd_server:db_file_ratio[8m])
         - record: etcd_server:db_data_burst_ratio
           expr: etcd_server:db_data_ratio - min_over_time(etcd_server:db_data_ratio[8m])
+        # Each of these long ranges is needed more than once.
+        - record: etcd_server:db_data_burst_ratio:max2h
+          expr: max_over_time(etcd_server:db_data_burst_ratio[2h])
+        - record: etcd_server:db_data_ratio:max2h
+          expr: max_over_time(etcd_server:db_data_ratio[2h])
+        - record: etcd_server:db_data_ratio:min2h
+          expr: min_over_time(etcd_server:db_data_ratio[2h])
+        - record: etcd_server:db_data_ratio:min6h
+          expr: min_over_time(etcd_server:db_data_ratio[6h])
         # Tested in rules/tests/native_growth.yml and native_growth_loads.yml.
         - record: etcd_server:db_overflow_ratio
           expr: |-
@@ -1559,10 +1624,10 @@ spec:
                   or (
                     min_over_time(etcd_server:db_overflow_ratio[30m1s]) > 0
                     # Slow growth is ignored if one burst explains it.
-                    unless max_over_time(etcd_server:db_data_burst_ratio[2h])
-                      > 0.9 * (max_over_time(etcd_server:db_data_ratio[2h]) - min_over_time(etcd_server:db_data_ratio[6h]))
+                    unless etcd_server:db_data_burst_ratio:max2h
+                      > 0.9 * (etcd_server:db_data_ratio:max2h - etcd_server:db_data_ratio:min6h)
                     # Below half the quota, it is ignored after any large burst.
-                    unless (max_over_time(etcd_server:db_data_burst_ratio[2h]) > 0.03 and etcd_server:db_data_ratio < 0.5)
+                    unless (etcd_server:db_data_burst_ratio:max2h > 0.03 and etcd_server:db_data_ratio < 0.5)
                   )
                 )
                 # It does not begin if the file is already full.
@@ -1573,19 +1638,20 @@ spec:
             )
         - record: etcd_server:db_growth_paused
           expr: |-
-            max_over_time(etcd_server:db_data_burst_ratio[5m]) < max_over_time(etcd_server:db_data_burst_ratio[2h]) / 5 and etcd_server:db_file_burst_ratio == 0
+            max_over_time(etcd_server:db_data_burst_ratio[5m]) < etcd_server:db_data_burst_ratio:max2h / 5 and etcd_server:db_file_burst_ratio == 0
         # Tested in rules/tests/native_growth_filling.yml.
         - record: etcd_server:db_growth_undone
           expr: |-
             etcd_server:db_growth_paused
-            and etcd_server:db_data_ratio < 0.9 * max_over_time(etcd_server:db_data_ratio[2h])
-            and etcd_server:db_data_ratio < (min_over_time(etcd_server:db_data_ratio[2h]) + etcd_server:db_file_ratio) / 2
+            and etcd_server:db_data_ratio < 0.9 * etcd_server:db_data_ratio:max2h
+            and etcd_server:db_data_ratio < (etcd_server:db_data_ratio:min2h + etcd_server:db_file_ratio) / 2
             # The quota applies to the file.
             and etcd_server:db_file_ratio <= 0.95
             # Regular batches have been leaving more and more data behind.
-            unless min_over_time(etcd_server:db_data_ratio[2h]) - min_over_time(etcd_server:db_data_ratio[6h]) > (1 - etcd_server:db_data_ratio) / 48
+            unless etcd_server:db_data_ratio:min2h - etcd_server:db_data_ratio:min6h > (1 - etcd_server:db_data_ratio) / 48
         # Tested in rules/tests/native_growth.yml and native_growth_filling.yml.
         - alert: EtcdServerDatabaseFillingUp
+          # Fires when steady growth will reach the quota within a day, or fast growth within two hours.
           expr: |-
             min by (cluster, via, instance, pod, member) (label_replace(label_join(
               round(etcd_server:db_filling_seconds unless etcd_server:db_growth_undone, 60)
@@ -1618,9 +1684,9 @@ spec:
             or (etcd_server:db_file_ratio > 0.5 and min_over_time(etcd_server:db_filling_seconds[6m]) < 15 * 60 unless etcd_server:db_growth_undone)
         # Tested in rules/tests/native_growth_filling.yml.
         - alert: EtcdServerDatabaseFillingUp
+          # Fires when a growing file is over half its quota, and will reach it within 15 minutes.
           expr: |-
             # starts
-            # The growing file will reach the quota within a quarter of an hour.
             min by (cluster, via, instance, pod, member) (label_replace(label_join(
               etcd_server:db_seconds_left
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
@@ -1648,8 +1714,10 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFillingUp.md
             dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.cluster | urlquery }}
     - name: etcd-native-resources
+      interval: 1m
       rules:
         - alert: EtcdServerFileDescriptorsNearLimit
+          # Fires when a member uses over 80% of its file descriptors.
           expr: |-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               last_over_time(process_open_fds[3m]) / last_over_time(process_max_fds[3m]) > 0.8
@@ -1669,6 +1737,7 @@ spec:
         # GOMAXPROCS is only an upper bound for a container's limit, so the text gives cores and no share.
         # Silent for members that do not report it (builds before 3.6).
         - alert: EtcdServerCPUHigh
+          # Fires when a member uses over 90% of the cores that GOMAXPROCS allows.
           expr: |-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               rate(process_cpu_seconds_total[5m]) > 0.9 * last_over_time(go_sched_gomaxprocs_threads[3m])
@@ -1688,6 +1757,7 @@ spec:
         # Watchers that fall behind for a moment catch up. If some are always behind,
         # their clients do not read.
         - alert: EtcdServerSlowWatchers
+          # Fires when a member has had slow watchers throughout ten minutes.
           expr: |-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               min_over_time(etcd_debugging_mvcc_slow_watcher_total[10m]) > 0
@@ -1706,6 +1776,7 @@ spec:
         # After a rolling restart, the same watchers are on fewer members, so their total must
         # have grown too.
         - alert: EtcdServerWatcherExplosion
+          # Fires when a member's watchers exceed `watchers` and have doubled in a day, and the cluster's have grown by 10%.
           expr: |-
             max by (cluster, via, instance, pod, member) (label_replace(label_join(
               last_over_time(etcd_debugging_mvcc_watcher_total[3m]) > 10000
@@ -1747,6 +1818,7 @@ spec:
           expr: |-
             etcd_server:cluster_watchers:avg1d < 1.003 * last_over_time(etcd_server:cluster_watchers:avg1d[1h] offset 2d) or etcd_server:cluster_watchers < min_over_time(etcd_server:cluster_watchers[1h] offset 2d)
         - alert: EtcdServerWatcherLeak
+          # Fires when the cluster's watchers have grown for three days, and a member's exceed `watchers`.
           expr: |-
             max by (cluster, via) (label_replace(label_join(
               etcd_server:cluster_watchers unless etcd_server:watchers_settled
@@ -1810,6 +1882,11 @@ spec:
               and on (cluster, job, instance) etcd_server_is_leader == 1
               and on (cluster, job, instance) etcd_server_id
             , "was", "", "job"), "job", "", "cluster", ".+"))
+        # The last known values before a possible loss. They are recorded because such long ranges are expensive.
+        - record: etcd_server:keys_before
+          expr: last_over_time(etcd_server:keys[12h] offset 5m)
+        - record: etcd_server:revision_before
+          expr: last_over_time(etcd_server:revision[12h] offset 3m)
         # Keys were deleted, or the cluster has come back without them under a new ID.
         - record: etcd_server:keys_fell
           expr: |-
@@ -1822,21 +1899,22 @@ spec:
                   and on (cluster, job, instance) etcd_server_id
                 )
                 or (
-                  last_over_time(etcd_server:keys[12h] offset 5m) - etcd_server:keys
+                  etcd_server:keys_before - etcd_server:keys
                   and on (cluster, job, via) (
                     etcd_server:leader
                     unless on (cluster, job, via, server_id) last_over_time(etcd_server:leader[12h] offset 5m)
-                    unless on (cluster, job, via, server_id) last_over_time(etcd_server:revision[12h] offset 5m)
+                    unless on (cluster, job, via, server_id) etcd_server:revision_before
                   )
                 )
               ) >= 100
               and on (cluster, job, via, instance) (
                 (min_over_time(etcd_debugging_mvcc_keys_total[65m] offset 5m) - etcd_debugging_mvcc_keys_total) / min_over_time(etcd_debugging_mvcc_keys_total[65m] offset 5m)
-                or (last_over_time(etcd_server:keys[12h] offset 5m) - etcd_server:keys) / last_over_time(etcd_server:keys[12h] offset 5m)
+                or (etcd_server:keys_before - etcd_server:keys) / etcd_server:keys_before
               ) >= 0.1
             , "was", "", "job"), "job", "", "cluster", ".+"))
         # There is no `for`, because Kubernetes compacts the deleted keys after five minutes.
         - alert: EtcdServerKeysFell
+          # Fires when the number of keys falls by at least `keys_fall_ratio` and `keys_fall_min` within five minutes.
           expr: |-
             max by (cluster, via) (label_replace(label_join(
               max_over_time(etcd_server:keys_fell[55m])
@@ -1855,11 +1933,12 @@ spec:
         - record: etcd_server:revision_fell
           expr: |-
             group by (cluster, job, via) (
-              etcd_server:revision < last_over_time(etcd_server:revision[12h] offset 3m)
+              etcd_server:revision < etcd_server:revision_before
               and on (cluster, job, via, server_id) etcd_server:leader
             )
         # Tested in rules/tests/native_revision.yml.
         - alert: EtcdServerRevisionWentBack
+          # Fires when the leader's revision is lower than it was three minutes ago, or when last seen.
           expr: |-
             max by (cluster, via) (label_replace(label_join(
               last_over_time(etcd_server:revision_fell[1h])
@@ -1890,9 +1969,9 @@ spec:
         # The page stays for an hour even if the cluster was removed.
         # Tested in rules/tests/native_revision.yml.
         - alert: EtcdServerMemberDataDiffers
+          # Fires when a member has applied as many entries as its peers, but has a lower revision.
           expr: |-
             # starts
-            # The member has applied the same entries as its peers, but has a lower revision.
             group by (cluster, via, instance, pod, member) (label_replace(label_join(
               etcd_server:data_differs
             , "either", ";", "cluster", "job"), "cluster", "$1", "either", ";(.*)"))
@@ -1980,6 +2059,7 @@ spec:
             )
         # The range bridges failed scrapes.
         - alert: EtcdServerMetricsMissing
+          # Fires when a scraped member lacks a metric that the rules need.
           expr: |-
             count by (cluster, via, missing) (label_replace(label_join(
               last_over_time(etcd_server:metrics_missing[5m])
@@ -1999,6 +2079,7 @@ spec:
         # whose working targets are other programs are excluded, and so are faults that another
         # alert reports.
         - alert: EtcdServerTargetNeverUp
+          # Fires when a target in a job named like etcd is down, and was never seen as a member.
           expr: |-
             group by (cluster, via, instance, pod, member) (label_replace(label_join(
               up{job=~".*etcd.*", job!~".*etcd-(monitor|operator|backup|defrag|druid)([^a-z].*)?"} == 0
@@ -2024,6 +2105,7 @@ spec:
           expr: (absent(up) unless on () etcd_server:target) and on () vector(0) > 0
         # absent() has only the labels that the selector requires to be equal to a value.
         - alert: EtcdServerNoTargets
+          # Fires when prometheus.etcd_selector is set and matches no target.
           expr: |-
             group by (cluster) (label_replace(label_replace(label_join(
               etcd_server:no_targets
@@ -2085,6 +2167,7 @@ spec:
         # warning, even if the warning is muted again. Like group_wait, `for` gives the alert about a
         # cause time to fire first.
         - alert: EtcdServerWarningReturned
+          # Fires when a warning returns within 12 hours of ending while muted.
           expr: |-
             group by (cluster, name, via, instance, pod, member) (
               etcd_server:warning_firing == 1 and last_over_time(etcd_server:warning_ended_muted[12h]) == 1

@@ -8,10 +8,13 @@
 #
 # Conventions:
 #
-# * Scrape labels (instance, job, pod, namespace) are aggregated away. Two exporters
+# * Alerts aggregate the scrape labels (instance, job, pod, namespace) away. Two exporters
 #   that watch one cluster raise one alert, and the exporter's address is never
 #   mistaken for a member's. rate() and increase() come before the aggregation, or a
 #   counter reset would look like an increase.
+# * The exporter counts, and Prometheus remembers: no page depends on a window that a restart
+#   of the exporter would empty. Groups with `interval: 1m` read hours or days, and have no page.
+# * The first comment in an alert says when it fires, and names the keys of its limits.
 # * The labels `endpoint` and `service` collide with those that the Prometheus Operator
 #   gives to targets. Without honorLabels, ours are renamed to exported_endpoint and
 #   exported_service, so the rules read both. The target's label is first copied to `was`,
@@ -19,13 +22,11 @@
 # * Values go into annotations, never into labels. A label that changes with the
 #   value creates a new alert at every evaluation, and `for` never elapses.
 # * People paste the `command` annotation into a shell on the machine that `run_on` names.
-#   The only label it uses is the cluster, in quotes. `resolved` is in the past tense and
-#   contains no measured value, because Prometheus expands it while the alert is firing.
+#   `resolved` is in the past tense and contains no measured value, because Prometheus expands
+#   it while the alert is firing.
 # * A description gives the cause, if the exporter has found one, then the effect, and warns
 #   against harmful steps. It must still be true if `query` returns nothing, as in Grafana.
-#   All alerts use the same query for the cause: topk picks the exporter that sees the most,
-#   and the range bridges a lost scrape. No expression reads the cause, and the rest of the
-#   text must not claim one.
+#   No expression reads the cause, and the rest of the text must not claim one.
 # * An annotation may be sent at any time while its alert is firing. Its numbers come from
 #   $value or from current samples, because a range would include dead exporters. Omit a
 #   number that cannot be kept accurate.
@@ -55,8 +56,7 @@
 # * A ruler may add its own labels to recorded series, so a join between a recorded series and
 #   any other series must use `on`.
 # * Limits come from etcd_monitor_threshold, which the exporter's flags and
-#   configuration set for each cluster. The numbers here are fallbacks; do not edit
-#   them.
+#   configuration set for each cluster.
 #
 # Requires Prometheus 2.42 or later.
 #
@@ -67,189 +67,87 @@ metadata:
   name: etcd-monitor
 spec:
   groups:
-    # One rule per limit: the largest value that any exporter reports for the cluster,
-    # or else the default. The rules therefore also work with an exporter whose
-    # thresholds collector is off, or that is too old to know a limit.
     - name: etcd-monitor-thresholds
       rules:
+        # The limits of each cluster. If exporters disagree, the largest value counts.
         - record: etcd_monitor:threshold
-          expr: |-
-            max by (cluster) (last_over_time(etcd_monitor_threshold{name="max_latency_seconds"}[3m])) or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.1
-          labels: {name: max_latency_seconds}
-        - record: etcd_monitor:threshold
-          expr: |-
-            max by (cluster) (last_over_time(etcd_monitor_threshold{name="max_db_size_bytes"}[3m])) or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 8589934592
-          labels: {name: max_db_size_bytes}
-        # A cluster with one member cannot have two members up.
-        - record: etcd_monitor:threshold
-          expr: |-
-            max by (cluster) (last_over_time(etcd_monitor_threshold{name="min_available_nodes"}[3m])) or clamp_max(max by (cluster) (last_over_time(etcd_monitor_cluster_voters[3m])), 2)
-          labels: {name: min_available_nodes}
-        - record: etcd_monitor:threshold
-          expr: |-
-            max by (cluster) (last_over_time(etcd_monitor_threshold{name="max_leader_changes_per_hour"}[3m])) or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 3
-          labels: {name: max_leader_changes_per_hour}
-        - record: etcd_monitor:threshold
-          expr: |-
-            max by (cluster) (last_over_time(etcd_monitor_threshold{name="max_error_ratio"}[3m])) or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.05
-          labels: {name: max_error_ratio}
-        - record: etcd_monitor:threshold
-          expr: |-
-            max by (cluster) (last_over_time(etcd_monitor_threshold{name="min_free_quota_ratio"}[3m])) or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.1
-          labels: {name: min_free_quota_ratio}
-        - record: etcd_monitor:threshold
-          expr: |-
-            max by (cluster) (last_over_time(etcd_monitor_threshold{name="max_pending_proposals"}[3m])) or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 100
-          labels: {name: max_pending_proposals}
-        - record: etcd_monitor:threshold
-          expr: |-
-            max by (cluster) (last_over_time(etcd_monitor_threshold{name="db_quota_ratio_warning"}[3m])) or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.8
-          labels: {name: db_quota_ratio_warning}
-        - record: etcd_monitor:threshold
-          expr: |-
-            max by (cluster) (last_over_time(etcd_monitor_threshold{name="db_quota_ratio_critical"}[3m])) or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.95
-          labels: {name: db_quota_ratio_critical}
-        - record: etcd_monitor:threshold
-          expr: |-
-            max by (cluster) (last_over_time(etcd_monitor_threshold{name="wal_fsync_p99_seconds_warning"}[3m])) or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.1
-          labels: {name: wal_fsync_p99_seconds_warning}
-        - record: etcd_monitor:threshold
-          expr: |-
-            max by (cluster) (last_over_time(etcd_monitor_threshold{name="wal_fsync_p99_seconds_critical"}[3m])) or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.5
-          labels: {name: wal_fsync_p99_seconds_critical}
-        - record: etcd_monitor:threshold
-          expr: |-
-            max by (cluster) (last_over_time(etcd_monitor_threshold{name="backend_commit_p99_seconds"}[3m])) or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.25
-          labels: {name: backend_commit_p99_seconds}
-        - record: etcd_monitor:threshold
-          expr: |-
-            max by (cluster) (last_over_time(etcd_monitor_threshold{name="watchers"}[3m])) or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 10000
-          labels: {name: watchers}
-        - record: etcd_monitor:threshold
-          expr: |-
-            max by (cluster) (last_over_time(etcd_monitor_threshold{name="leases"}[3m])) or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 100000
-          labels: {name: leases}
-        # No default: how much memory is too much depends on the machine.
-        - record: etcd_monitor:threshold
-          expr: max by (cluster) (last_over_time(etcd_monitor_threshold{name="memory_bytes"}[3m]))
-          labels: {name: memory_bytes}
-        - record: etcd_monitor:threshold
-          expr: |-
-            max by (cluster) (last_over_time(etcd_monitor_threshold{name="certificate_warning_seconds"}[3m])) or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 1209600
-          labels: {name: certificate_warning_seconds}
-        - record: etcd_monitor:threshold
-          expr: |-
-            max by (cluster) (last_over_time(etcd_monitor_threshold{name="certificate_critical_seconds"}[3m])) or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 172800
-          labels: {name: certificate_critical_seconds}
-        - record: etcd_monitor:threshold
-          expr: |-
-            max by (cluster) (last_over_time(etcd_monitor_threshold{name="snapshot_max_age_seconds"}[3m])) or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 93600
-          labels: {name: snapshot_max_age_seconds}
-        - record: etcd_monitor:threshold
-          expr: |-
-            max by (cluster) (last_over_time(etcd_monitor_threshold{name="keys_fall_ratio"}[3m])) or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 0.1
-          labels: {name: keys_fall_ratio}
-        - record: etcd_monitor:threshold
-          expr: |-
-            max by (cluster) (last_over_time(etcd_monitor_threshold{name="keys_fall_min"}[3m])) or group by (cluster) (last_over_time(etcd_monitor_cluster_up[3m])) * 100
-          labels: {name: keys_fall_min}
-    # Different clusters under one name, such as "default". The pages combine all exporters of a name, and
-    # believe the one with the best news. These series repeat that for each `subject`, so that a healthy
-    # cluster cannot hide its namesake's outage. At a site without namesakes, they are empty.
-    # An exporter forgets the ID before a restore when it restarts, so a 0 counts for a day.
-    # Tested in internal/tests/ruletest/namesakes_test.go.
-    - name: etcd-monitor-namesakes
+          expr: max by (cluster, name) (last_over_time(etcd_monitor_threshold[3m]))
+    # Which exporters watch the same cluster. Tested in internal/tests/ruletest/identity_test.go.
+    - name: etcd-monitor-identity
       rules:
-        # The exporters' own identities. An exporter that is no longer a target has none.
+        # An exporter's own subject has the value 1, and the others that it may speak for have 0. Only an
+        # exporter that has another's own subject can contradict it. Rules use only `and` and `unless` on this
+        # series, which cannot fail, however identities change.
         - record: etcd_monitor:identity
           expr: |-
-            group by (cluster, subject) ((
-              etcd_monitor_cluster_identity
-              or ignoring (subject) (last_over_time(etcd_monitor_cluster_identity[5m]) and on (job, instance) up)
-            ) == 1)
-        - record: etcd_monitor:namesake
-          expr: etcd_monitor:identity and on (cluster) count by (cluster) (etcd_monitor:identity) > 1
-        # As in EtcdQuorumLost. Adding 2 makes a current sample win over the best recent one.
-        - record: etcd_monitor:namesake_has_quorum
-          expr: |-
-            max by (cluster, subject) (
-              (
-                2 + (
-                  (
-                    min_over_time(etcd_monitor_cluster_has_quorum[2m])
-                    and resets(etcd_monitor_cluster_has_quorum[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_has_quorum[20m]) < 0.9
-                  )
-                  or etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])
-                )
-                or max_over_time(etcd_monitor_cluster_has_quorum[5m])
+            max by (cluster, job, instance, subject) (
+              last_over_time(etcd_monitor_cluster_identity[6m])
+              # An exporter that declares nothing stands alone.
+              or on (cluster, job, instance) label_join(last_over_time(etcd_monitor_cluster_up[6m]) ^ 0, "subject", " ", "job", "instance")
+              # A lost exporter keeps its subjects.
+              or etcd_monitor:identity and on (job, instance) ALERTS{alertname="EtcdMonitorDown",severity!="none"}
+              # After a restore, an exporter speaks for the old ID as long as another has it and confirms no quorum.
+              or 0 * etcd_monitor:identity and on (cluster, subject) (
+                etcd_monitor:identity == 1 unless on (cluster, job, instance) etcd_monitor_cluster_has_quorum == 1
               )
-              + ignoring (subject) group_right () 0 * (last_over_time(etcd_monitor_cluster_identity[5m]) or last_over_time(etcd_monitor_cluster_identity[1d]) == 0)
-            ) % 2
-            and on (cluster, subject) etcd_monitor:namesake
-        # As in EtcdClusterUnreachable.
-        - record: etcd_monitor:namesake_up
-          expr: |-
-            max by (cluster, subject) (
-              (
-                2 + (
-                  (
-                    min_over_time(etcd_monitor_cluster_up[3m])
-                    and resets(etcd_monitor_cluster_up[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_up[20m]) < 0.9
-                  )
-                  or etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])
-                )
-                or max_over_time(etcd_monitor_cluster_up[5m])
-              )
-              + ignoring (subject) group_right () 0 * (last_over_time(etcd_monitor_cluster_identity[5m]) or last_over_time(etcd_monitor_cluster_identity[1d]) == 0)
-            ) % 2
-            and on (cluster, subject) etcd_monitor:namesake
-        # As in EtcdNewConnectionsFailing.
-        - record: etcd_monitor:namesake_accepts_connections
-          expr: |-
-            max by (cluster, subject) (
-              last_over_time(etcd_monitor_cluster_accepts_connections[150s])
-              + ignoring (subject) group_right () 0 * last_over_time(etcd_monitor_cluster_identity[5m])
-            ) and on (cluster, subject) etcd_monitor:namesake
-        # Namesakes whose quorum cannot be checked, although an exporter has confirmed it before. The value
-        # is 1 if they respond, and only a login or the like fails.
-        - record: etcd_monitor:namesake_quorum_unknown
-          expr: |-
-            max by (cluster, subject) (
-              (
-                max without (reason) (
-                  last_over_time(etcd_monitor_cluster_quorum_unknown{reason!~"no_answer|tls"}[2m])
-                  or 0 * last_over_time(etcd_monitor_cluster_quorum_unknown[2m])
-                )
-                and max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1
-              )
-              + ignoring (subject) group_right () 0 * last_over_time(etcd_monitor_cluster_identity[5m])
-            ) and on (cluster, subject) etcd_monitor:namesake unless on (cluster, subject) (
-              last_over_time(etcd_monitor_cluster_identity[5m])
-              and ignoring (subject) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m]))
             )
-        # Exporters that are down or gone, and whose cluster no other exporter is known to watch. The others
-        # may have been restarted since a restore, so their identities of the last day count. For one
-        # without any, the name has to do.
-        - record: etcd_monitor:exporter_without_peer
+    # What exporters have reported in the last day.
+    - name: etcd-monitor-yesterday
+      interval: 1m
+      rules:
+        - record: etcd_monitor:exporter_seen
+          expr: group by (job, instance) (last_over_time(etcd_monitor_build_info[1d]))
+        # Exporters whose login once worked. While no exporter of a name can check the quorum, that of
+        # any of them counts, because the one that fails may be a successor.
+        - record: etcd_monitor:quorum_seen
           expr: |-
-            group by (cluster, job, instance) (last_over_time(etcd_monitor_cluster_identity[1d]) == 1) unless on (cluster, job, instance) (
-              last_over_time(etcd_monitor_cluster_identity[1d]) == 1
-              and on (cluster, subject) (last_over_time(etcd_monitor_cluster_identity[1d]) and on (cluster, job, instance) etcd_monitor_cluster_up)
-            ) unless on (cluster) (etcd_monitor_cluster_up unless ignoring (subject) etcd_monitor_cluster_identity)
-        # Names of which one cluster cannot be measured. What the others report does not end a page.
-        - record: etcd_monitor:namesake_unseen
-          expr: |-
-            group by (cluster) (
-              etcd_monitor:namesake_up == 0 or etcd_monitor:namesake_quorum_unknown
-              or (
-                etcd_monitor:exporter_missed and on (cluster) etcd_monitor_cluster_up
-                unless on (cluster, job, instance) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
-              )
+            group by (cluster, job, instance) (
+              max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1
+              or etcd_monitor_cluster_quorum_unknown and on (cluster) etcd_monitor:quorum_seen unless on (cluster) etcd_monitor_cluster_has_quorum
             )
     # Whether the cluster works. The exporter confirms the quorum with a read; it does
     # not count targets.
     - name: etcd-monitor-quorum
       rules:
+        # Exporters of whose cluster no exporter can say whether it has a quorum. This holds the pages. A lost
+        # exporter counts for as long as it has an identity, which is while EtcdMonitorDown is pending or firing.
+        - record: etcd_monitor:cluster_unseen
+          expr: |-
+            group by (cluster, job, instance) (
+              etcd_monitor:identity == 1
+              unless on (cluster, subject) (etcd_monitor:identity and on (cluster, job, instance) (
+                # One lost scrape does not count, because it would restart keep_firing_for.
+                etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])
+                # Nor does a login that has never worked, or the exporter's pages would never end.
+                or etcd_monitor_cluster_quorum_unknown{reason!~"no_answer|tls"} unless on (cluster, job, instance) etcd_monitor:quorum_seen
+              ))
+              # For /probe targets, only this alert says which clusters a lost exporter had.
+              or ALERTS{alertname="EtcdClusterNoLongerObserved",instance!=""}
+            )
+        # What each exporter says of the quorum. Outages shorter than `for` count if they recur so often that
+        # keep_firing_for joins them. An exporter or a last member that keeps crashing never responds for a
+        # whole minute, and needs the five-minute range. If a target label has replaced the clusters' names, the
+        # worst of them counts.
+        - record: etcd_monitor:has_quorum
+          expr: |-
+            min by (cluster, job, instance) (
+              # If short outages keep recurring, the worst recent sample counts.
+              (
+                min_over_time(etcd_monitor_cluster_has_quorum[2m])
+                and resets(etcd_monitor_cluster_has_quorum[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_has_quorum[20m]) < 0.9
+              )
+              # Otherwise the latest sample counts, even after a lost scrape.
+              or etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])
+              # Older samples count if no exporter has a newer one. Otherwise, only bad news counts, and only from a target that still exists.
+              or on (cluster) max_over_time(etcd_monitor_cluster_has_quorum[5m])
+              or max_over_time(etcd_monitor_cluster_has_quorum[5m]) == 0 and on (job, instance) up
+            )
+        # If two exporters of one cluster disagree, the one that sees a quorum is right, because its read succeeded.
+        - record: etcd_monitor:quorum_lost
+          expr: |-
+            etcd_monitor:has_quorum == 0 unless on (cluster, job, instance) (
+              etcd_monitor:identity == 1 and on (cluster, subject) (etcd_monitor:identity and on (cluster, job, instance) etcd_monitor:has_quorum == 1)
+            )
         # Clusters whose last sample of the quorum is a minute old and differs from the one before.
         # With long scrape intervals, it may have caught an election.
         - record: etcd_monitor:quorum_unsettled
@@ -259,39 +157,18 @@ spec:
               # A sample that agrees with the one before is settled.
               unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
             )
-        # An election takes seconds, so `for` is a minute. If two exporters of one cluster disagree, the one
-        # that sees a quorum is right, because its read succeeded. Outages shorter than `for` count if they
-        # recur so often that keep_firing_for joins them. An exporter or a last member that keeps
-        # crashing never responds for a whole minute, and needs the five-minute range.
-        # keep_firing_for lasts as long as the failures stay in the windows of the burn rates.
+        # An election takes seconds, so `for` is a minute. keep_firing_for lasts as long as the failures stay in
+        # the windows of the burn rates.
         # Tested in rules/tests/exporter_quorum.yml.
         - alert: EtcdQuorumLost
+          # Fires when members respond, but none serves a linearizable read, or such outages keep recurring.
           expr: |-
             # starts
-            (
-              (
-                max by (cluster) (
-                  # If short outages keep recurring, the worst recent sample counts.
-                  (
-                    min_over_time(etcd_monitor_cluster_has_quorum[2m])
-                    and resets(etcd_monitor_cluster_has_quorum[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_has_quorum[20m]) < 0.9
-                  )
-                  # Otherwise the latest sample counts, even after a lost scrape.
-                  or etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])
-                  # If no exporter has one, as in a crash loop, the best recent sample counts.
-                  or on (cluster) max_over_time(etcd_monitor_cluster_has_quorum[5m])
-                ) == 0
-                or min by (cluster) (etcd_monitor:namesake_has_quorum) == 0
-              )
-              # A single scrape may only have caught an election.
-              unless on (cluster) etcd_monitor:quorum_unsettled
-            )
+            min by (cluster) (etcd_monitor:quorum_lost) unless on (cluster) etcd_monitor:quorum_unsettled
             or (
               # holds
               group by (cluster) (ALERTS{alertname="EtcdQuorumLost",alertstate="firing"})
               and on (cluster) etcd_monitor:cluster_unseen
-              # clears
-              unless on (cluster) (etcd_monitor_cluster_has_quorum unless on (cluster) etcd_monitor:namesake_unseen)
             )
           for: 1m
           keep_firing_for: 5m
@@ -299,36 +176,38 @@ spec:
           annotations:
             summary: 'etcd cluster {{ $labels.cluster }} {{ if printf "resets(etcd_monitor_cluster_has_quorum{cluster=%q}[20m]) >= 4" $labels.cluster | query }}keeps losing{{ else }}has lost{{ end }} its quorum.'
             description: |-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_lost'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_lost'}[2m]))" $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}} {{ if $value }}{{ $labels.cluster }} cannot be checked right now. The alert keeps firing until recovery is confirmed {{- else if printf "etcd_monitor_cluster_has_quorum{cluster=%q} == 0 and on (cluster) etcd_monitor:namesake_has_quorum == 0" $labels.cluster | query }}Several clusters have this name. Writes are failing in the one that {{ range printf "topk(1, etcd_monitor_cluster_has_quorum{cluster=%q} == 0)" $labels.cluster | query }}{{ .Labels.instance }}{{ end }} monitors {{- else if printf "etcd_monitor_cluster_has_quorum{cluster=%q} == 1 unless on (cluster) etcd_monitor:namesake_unseen" $labels.cluster | query }}The quorum is back for now, but writes to {{ $labels.cluster }} fail in each outage {{- else }}Writes to {{ $labels.cluster }} are failing{{ end }}. Do not remove members or use --force-new-cluster.
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='quorum_lost'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='quorum_lost'}[2m]))" $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}} {{ if $value }}{{ $labels.cluster }} cannot be checked right now. The alert keeps firing until recovery is confirmed {{- else if printf "etcd_monitor_cluster_has_quorum{cluster=%q} == 0 and on (cluster) etcd_monitor:has_quorum == 1" $labels.cluster | query }}Several clusters may have this name. Writes are failing in the one that {{ range printf "topk(1, etcd_monitor:quorum_lost{cluster=%q})" $labels.cluster | query }}{{ .Labels.instance }}{{ end }} monitors {{- else if printf "etcd_monitor_cluster_has_quorum{cluster=%q} == 1 unless on (cluster) etcd_monitor:cluster_unseen" $labels.cluster | query }}The quorum is back for now, but writes to {{ $labels.cluster }} fail in each outage {{- else }}Writes to {{ $labels.cluster }} are failing{{ end }}. Do not remove members or use --force-new-cluster.
             resolved: 'etcd cluster {{ $labels.cluster }} had lost its quorum.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-        # A working exporter has a cluster_up series for every configured cluster, so a
-        # cluster that is entirely gone shows as 0 rather than as missing data.
-        # Tested in rules/tests/exporter_quorum.yml.
-        - alert: EtcdClusterUnreachable
+        # Whether each exporter reaches the cluster, chosen from its samples as in etcd_monitor:has_quorum.
+        - record: etcd_monitor:reachable
           expr: |-
-            # starts
-            max by (cluster) (
-              # If short outages keep recurring, the worst recent sample counts.
+            min by (cluster, job, instance) (
               (
                 min_over_time(etcd_monitor_cluster_up[3m])
                 and resets(etcd_monitor_cluster_up[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_up[20m]) < 0.9
               )
-              # Otherwise the latest sample counts, even after a lost scrape.
               or etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])
-              # If no exporter has one, the best recent sample counts.
               or on (cluster) max_over_time(etcd_monitor_cluster_up[5m])
-            ) == 0
-            or min by (cluster) (etcd_monitor:namesake_up) == 0
+              or max_over_time(etcd_monitor_cluster_up[5m]) == 0 and on (job, instance) up
+            )
+        # A working exporter has a cluster_up series for every configured cluster, so a
+        # cluster that is entirely gone shows as 0 rather than as missing data.
+        # Tested in rules/tests/exporter_quorum.yml.
+        - alert: EtcdClusterUnreachable
+          # Fires when no member responds to any exporter of the cluster, or such outages keep recurring.
+          expr: |-
+            # starts
+            min by (cluster) (etcd_monitor:reachable == 0 unless on (cluster, job, instance) (
+              etcd_monitor:identity == 1 and on (cluster, subject) (etcd_monitor:identity and on (cluster, job, instance) etcd_monitor:reachable == 1)
+            ))
             or (
               # holds
               group by (cluster) (ALERTS{alertname="EtcdClusterUnreachable",alertstate="firing"})
               and on (cluster) etcd_monitor:cluster_unseen
-              # clears
-              unless on (cluster) (etcd_monitor_cluster_has_quorum unless on (cluster) etcd_monitor:namesake_unseen)
             )
           for: 2m
           keep_firing_for: 5m
@@ -336,53 +215,31 @@ spec:
           annotations:
             summary: '{{ if printf "resets(etcd_monitor_cluster_up{cluster=%q}[20m]) >= 4" $labels.cluster | query }}etcd cluster {{ $labels.cluster }} keeps becoming unreachable{{ else }}No member of etcd cluster {{ $labels.cluster }} is responding{{ end }}.'
             description: |-
-              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cluster_unreachable'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cluster_unreachable'}[2m]))" $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}} {{ if $value }}{{ $labels.cluster }} cannot be checked right now. The alert keeps firing until recovery is confirmed {{- else if printf "etcd_monitor_cluster_up{cluster=%q} == 0 and on (cluster) etcd_monitor:namesake_up == 0" $labels.cluster | query }}Several clusters may have this name. etcd-monitor at {{ range printf "topk(1, etcd_monitor_cluster_up{cluster=%q} == 0)" $labels.cluster | query }}{{ .Labels.instance }}{{ end }} cannot reach its own {{- else if printf "etcd_monitor_cluster_up{cluster=%q} == 1" $labels.cluster | query }}{{ $labels.cluster }} is responding for now, after repeated outages {{- else }}etcd-monitor cannot reach {{ $labels.cluster }}{{ end }}. Clients may or may not be affected.
+              {{ range printf "topk(1, etcd_monitor_cluster_cause{cluster=%q,kind='cluster_unreachable'} or on () last_over_time(etcd_monitor_cluster_cause{cluster=%q,kind='cluster_unreachable'}[2m]))" $labels.cluster $labels.cluster | query }}{{ .Labels.cause }} {{ end -}} {{ if $value }}{{ $labels.cluster }} cannot be checked right now. The alert keeps firing until recovery is confirmed {{- else if printf "etcd_monitor_cluster_up{cluster=%q} == 0 and on (cluster) etcd_monitor:reachable == 1" $labels.cluster | query }}Several clusters may have this name. etcd-monitor at {{ range printf "topk(1, etcd_monitor_cluster_up{cluster=%q} == 0)" $labels.cluster | query }}{{ .Labels.instance }}{{ end }} cannot reach its own {{- else if printf "etcd_monitor_cluster_up{cluster=%q} == 1" $labels.cluster | query }}{{ $labels.cluster }} is responding for now, after repeated outages {{- else }}etcd-monitor cannot reach {{ $labels.cluster }}{{ end }}. Clients may or may not be affected.
             resolved: 'etcd cluster {{ $labels.cluster }} was unreachable.'
             command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterUnreachable.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-        # The counterpart for a cluster whose series is gone. After a cluster is
-        # deliberately removed from the configuration, this resolves by itself within
-        # an hour. If an exporter is down, the alert has its job and instance, so that
-        # EtcdMonitorDown can mute the alert.
-        - alert: EtcdClusterNoLongerObserved
-          expr: |-
-            (
-              group by (cluster, job, instance) (etcd_monitor:exporter_missed)
-              or on (cluster) group by (cluster) (last_over_time(etcd_monitor_cluster_up[1h]))
-            ) unless on (cluster) (etcd_monitor_cluster_up or etcd_monitor_cluster_quorum_unknown)
-          for: 10m
-          labels: {severity: warning, origin: exporter, kind: cluster_not_observed, type: monitoring}
-          annotations:
-            summary: 'etcd cluster {{ $labels.cluster }} is no longer monitored.'
-            description: |-
-              {{ $labels.cluster }} is no longer being monitored. It was removed from the configuration, or its exporter is gone. Alerts that need the exporter cannot fire for this cluster.
-            resolved: 'etcd cluster {{ $labels.cluster }} was not monitored.'
-            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
-            run_on: the exporter's host, as root
-            runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterNoLongerObserved.md
-            dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-        # Clusters that cannot lose another member, or have fewer than min_available_nodes. Learners
-        # do not count, and clusters of one or two members never tolerate a failure. The limit may
-        # exceed the number of members: an exporter that cannot reach the cluster does not know that
-        # number, and exports the limit as configured.
-        - record: etcd_monitor:voters_scarce
-          expr: |-
-            (
-              max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance[3m])) == 0
-              and on (cluster) last_over_time(etcd_monitor_cluster_voters[3m]) >= 3
-            ) or (
-              max by (cluster) (last_over_time(etcd_monitor_cluster_voters_up[3m]))
-              < on (cluster) etcd_monitor:threshold{name="min_available_nodes"}
-              < on (cluster) max by (cluster) (last_over_time(etcd_monitor_cluster_voters[3m]))
-            )
         # A member that is being defragmented is unavailable on purpose, and only briefly. Each member
         # that comes back restarts `for`, because in a rolling restart the next one may go down before
         # any scrape has seen all of them up.
         - alert: EtcdNoFaultTolerance
+          # Fires when one more failure would cost three or more members their quorum, or fewer than `min_available_nodes` respond.
           expr: |-
-            max by (cluster) (last_over_time(etcd_monitor_cluster_voters_confirmed[3m])) and on (cluster) etcd_monitor:voters_scarce and on (cluster) last_over_time(etcd_monitor_cluster_has_quorum[3m]) == 1 unless on (cluster) max_over_time(etcd_monitor_member_defrag_inflight[2m]) == 1 unless on (cluster) last_over_time(etcd_monitor_member_up[3m]) > min_over_time(etcd_monitor_member_up[3m])
+            max by (cluster) (last_over_time(etcd_monitor_cluster_voters_confirmed[3m]))
+            and on (cluster) (
+              # Clusters of one or two members never tolerate a failure.
+              max by (cluster) (last_over_time(etcd_monitor_cluster_failure_tolerance[3m])) == 0
+              and on (cluster) last_over_time(etcd_monitor_cluster_voters[3m]) >= 3
+              # An exporter that cannot reach the cluster exports the limit as configured, which may exceed the number of members.
+              or max by (cluster) (last_over_time(etcd_monitor_cluster_voters_up[3m]))
+              < on (cluster) etcd_monitor:threshold{name="min_available_nodes"}
+              < on (cluster) max by (cluster) (last_over_time(etcd_monitor_cluster_voters[3m]))
+            )
+            and on (cluster) last_over_time(etcd_monitor_cluster_has_quorum[3m]) == 1
+            unless on (cluster) max_over_time(etcd_monitor_member_defrag_inflight[2m]) == 1
+            unless on (cluster) last_over_time(etcd_monitor_member_up[3m]) > min_over_time(etcd_monitor_member_up[3m])
           for: 5m
           keep_firing_for: 3m
           labels: {severity: warning, origin: exporter, kind: no_fault_tolerance, type: cluster_health}
@@ -399,6 +256,7 @@ spec:
         # exporter cannot reach is down, not partitioned: it does not have this
         # series.
         - alert: EtcdNetworkPartition
+          # Fires when a member responds, but is cut off from its peers.
           expr: |-
             max by (cluster, member) (etcd_monitor_member_partition_suspected or last_over_time(etcd_monitor_member_partition_suspected[1m])) == 1 unless on (cluster, member) (
               time() - timestamp(etcd_monitor_member_partition_suspected) >= 60 and etcd_monitor_member_partition_suspected
@@ -419,17 +277,9 @@ spec:
         # This pages together with EtcdQuorumLost, to say that restarting members will not help.
         # Tested in rules/tests/exporter_partition.yml.
         - alert: EtcdNetworkPartition
+          # Fires when a member seems cut off, and the quorum is lost.
           expr: |-
-            (
-              # The member seems to be cut off, and no exporter sees a quorum.
-              max by (cluster, member) (etcd_monitor_member_partition_suspected or last_over_time(etcd_monitor_member_partition_suspected[1m])) == 1
-              and on (cluster) (
-                max by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0
-                or etcd_monitor:namesake_has_quorum == 0
-              )
-            )
-            # A single scrape may only have caught an election.
-            unless on (cluster) etcd_monitor:quorum_unsettled
+            max by (cluster, member) (etcd_monitor_member_partition_suspected or last_over_time(etcd_monitor_member_partition_suspected[1m])) == 1 and on (cluster) etcd_monitor:quorum_lost unless on (cluster) etcd_monitor:quorum_unsettled
           for: 1m
           keep_firing_for: 5m
           labels: {severity: critical, origin: exporter, kind: network_partition, type: network_partition}
@@ -447,17 +297,23 @@ spec:
         # member refuses connections and the result for the cluster is unknown.
         # Tested in rules/tests/exporter_quorum_connections.yml.
         - alert: EtcdNewConnectionsFailing
+          # Fires when no voting member accepts a new connection from any exporter of the cluster.
           expr: |-
             # starts
-            # No voting member accepts new connections.
-            max by (cluster) (last_over_time(etcd_monitor_cluster_accepts_connections[150s])) == 0
-            or min by (cluster) (etcd_monitor:namesake_accepts_connections) == 0
+            min by (cluster) (last_over_time(etcd_monitor_cluster_accepts_connections[150s]) == 0 unless on (cluster, job, instance) (
+              etcd_monitor:identity == 1
+              and on (cluster, subject) (
+                etcd_monitor:identity
+                and on (cluster, job, instance) min by (cluster, job, instance) (last_over_time(etcd_monitor_cluster_accepts_connections[150s])) == 1
+              )
+            ))
             or (
               # holds
               group by (cluster) (ALERTS{alertname="EtcdNewConnectionsFailing",alertstate="firing",severity="critical"})
-              and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor_member_accepts_connections == 0)
-              # clears
-              unless on (cluster) (etcd_monitor_cluster_accepts_connections unless on (cluster) etcd_monitor:namesake_unseen)
+              and on (cluster) (
+                etcd_monitor:cluster_unseen unless on (cluster, job, instance) etcd_monitor_cluster_accepts_connections
+                or (etcd_monitor_cluster_has_quorum == 0 or etcd_monitor_member_accepts_connections == 0) unless on (cluster) etcd_monitor_cluster_accepts_connections
+              )
             )
           for: 3m
           keep_firing_for: 3m
@@ -473,6 +329,7 @@ spec:
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
         # One exporter is enough: it will lose sight of the member when it reconnects.
         - alert: EtcdNewConnectionsFailing
+          # Fires when a member accepts no new connection from an exporter.
           expr: min by (cluster, member) (last_over_time(etcd_monitor_member_accepts_connections[3m])) == 0
           for: 5m
           keep_firing_for: 3m
@@ -490,16 +347,12 @@ spec:
     # Tested in internal/tests/ruletest/availability_test.go.
     - name: etcd-monitor-availability
       rules:
-        # How much of the last two minutes each exporter has observed, if it still observes. It is listed for its
-        # name, and again for each namesake that it may be watching, as in etcd_monitor:namesake_has_quorum.
+        # How much of the last two minutes each exporter has observed, if it still observes. It is listed for each
+        # subject that it speaks for.
         # Unlike increase(), the subquery does not extrapolate, and lines up exporters that are scraped at different moments.
         - record: etcd_monitor:observed_seconds:2m
           expr: |-
-            group by (cluster, subject, job, instance) (
-              etcd_monitor_cluster_availability_seconds_total{status="available"}
-              or (etcd_monitor_cluster_identity or last_over_time(etcd_monitor_cluster_identity[1d]) == 0)
-              and on (cluster, subject) etcd_monitor:namesake
-            ) * on (cluster, job, instance) group_left () sum by (cluster, job, instance) (sum_over_time((
+            group by (cluster, subject, job, instance) (etcd_monitor:identity and on (cluster, subject) etcd_monitor:identity == 1) * on (cluster, job, instance) group_left () sum by (cluster, job, instance) (sum_over_time((
               irate(etcd_monitor_cluster_availability_seconds_total{status!="unobserved"}[5m]) and etcd_monitor_cluster_availability_seconds_total
             )[2m:5s])) * 5 > 0 and on (cluster, job, instance) irate(etcd_monitor_cluster_availability_seconds_total{status!="unobserved"}[5m]) > 0
         - record: etcd_monitor:available_seconds:2m
@@ -522,7 +375,7 @@ spec:
             )[2m:5s]) and on (cluster, subject) etcd_monitor:observed_seconds:2m
         - record: etcd_monitor:availability:ratio
           expr: |-
-            # Of namesakes, the worst counts.
+            # Of several clusters with one name, the worst counts.
             min by (cluster) (
               # A confirmed quorum wins.
               etcd_monitor:best_availability:ratio == 1
@@ -540,11 +393,9 @@ spec:
         # The strongest evidence of a partition: two exporters in different places
         # disagree, because one of them is on the side without a quorum.
         - alert: EtcdNetworkPartition
+          # Fires when one exporter of a cluster sees a quorum, and another sees none.
           expr: |-
-            min by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) != on (cluster) max by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) unless on (cluster) etcd_monitor:namesake_has_quorum == 0 unless on (cluster) (
-              time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60 and etcd_monitor_cluster_has_quorum
-              unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
-            )
+            min by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) != on (cluster) max by (cluster) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) unless on (cluster) (etcd_monitor:quorum_lost or etcd_monitor:quorum_unsettled)
           for: 1m
           keep_firing_for: 3m
           labels: {severity: warning, origin: exporter, kind: exporters_disagree, type: network_partition}
@@ -564,6 +415,7 @@ spec:
         # The page is also held while any member is down, because that may be one of the leaders.
         # Tested in rules/tests/exporter_partition.yml.
         - alert: EtcdSplitBrain
+          # Fires when linearizable reads confirm two leaders, twice in a row.
           expr: |-
             # starts
             # An exporter sees two leaders.
@@ -573,7 +425,10 @@ spec:
             or (
               # holds
               group by (cluster) (ALERTS{alertname="EtcdSplitBrain",alertstate="firing"})
-              and on (cluster) (etcd_monitor:cluster_unseen or max by (cluster, member) (etcd_monitor_member_up) == 0)
+              and on (cluster) (
+                etcd_monitor:cluster_unseen or etcd_monitor_cluster_has_quorum == 0 and on (cluster) ALERTS{alertname="EtcdQuorumLost"}
+                or max by (cluster, member) (etcd_monitor_member_up) == 0
+              )
             )
           for: 30s
           keep_firing_for: 3m
@@ -588,8 +443,10 @@ spec:
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSplitBrain.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+        # The count of IDs is conclusive only if no endpoint is unseen.
         # Tested in rules/tests/exporter_partition.yml.
         - alert: EtcdClusterIDMismatch
+          # Fires when an exporter's endpoints report more than one cluster ID.
           expr: |-
             # starts
             # An exporter sees more than one cluster ID.
@@ -597,10 +454,7 @@ spec:
             or (
               # holds
               0 * group by (cluster) (ALERTS{alertname="EtcdClusterIDMismatch",alertstate="firing",severity="critical"})
-              and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor:endpoint_unseen)
-              # clears
-              # The count of IDs is conclusive only if no endpoint is unseen.
-              unless on (cluster) (etcd_monitor_cluster_ids unless on (cluster) etcd_monitor:endpoint_unseen)
+              and on (cluster) (etcd_monitor:endpoint_unseen or etcd_monitor:cluster_unseen unless on (cluster, job, instance) etcd_monitor_cluster_ids)
             )
           for: 2m
           keep_firing_for: 3m
@@ -619,6 +473,7 @@ spec:
         # single exporter can report two IDs while an endpoint of a restored cluster is not
         # responding, so the total must exceed the number that any one exporter reports.
         - alert: EtcdClusterIDMismatch
+          # Fires when exporters use one name for clusters with different IDs.
           expr: |-
             count by (cluster) (group by (cluster, cluster_id) (last_over_time(etcd_monitor_member_info[3m]))) > on (cluster) max by (cluster) (
               count by (cluster, job, instance) (group by (cluster, job, instance, cluster_id) (last_over_time(etcd_monitor_member_info[3m])))
@@ -650,6 +505,7 @@ spec:
         # Planned handovers count too, because etcd's metrics do not tell them
         # from elections.
         - alert: EtcdLeaderFlapping
+          # Fires when leader changes in an hour exceed `max_leader_changes_per_hour`, plus one for each voter beyond three.
           expr: |-
             etcd_monitor:leader_changes:count1h > on (cluster) (
               etcd_monitor:threshold{name="max_leader_changes_per_hour"}
@@ -669,25 +525,13 @@ spec:
     # Individual members.
     - name: etcd-monitor-members
       rules:
-        # A member that was already down when the exporter started has no member_up if it is known
-        # only from the member list. Behind a NAT, none of the advertised addresses can be reached, so
-        # such a member counts only if another member can be reached at its advertised address.
-        - record: etcd_monitor:member_never_reached
-          expr: |-
-            max by (cluster, member) (
-              label_replace(label_join(last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 0, "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")
-              unless on (cluster, endpoint)
-              label_replace(label_join(last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 1, "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")
-            ) and on (cluster) last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 1 unless on (cluster, member) last_over_time(etcd_monitor_member_up[2m])
         # A reboot takes about three minutes. A member does not respond while it is being
         # defragmented; its own metrics say that it is. A member without an endpoint becomes unknown when it
-        # returns, so its last sample does not count.
+        # returns, so its last sample counts only after a lost scrape.
         - alert: EtcdMemberDown
+          # Fires when a member does not respond, and is not being defragmented.
           expr: |-
-            (
-              max by (cluster, member) (etcd_monitor_member_up or last_over_time(etcd_monitor_member_up[1m]) unless etcd_monitor_member_configured == 0) == 0
-              unless on (cluster, member) max_over_time(etcd_monitor_member_defrag_inflight[2m]) == 1
-            ) or max by (cluster, member) (etcd_monitor:member_never_reached)
+            min by (cluster, member) (etcd_monitor_member_down or last_over_time(etcd_monitor_member_down[1m]) unless etcd_monitor_member_configured) == 1 unless on (cluster, member) max_over_time(etcd_monitor_member_defrag_inflight[2m]) == 1
           for: 3m
           keep_firing_for: 3m
           labels: {severity: warning, origin: exporter, kind: member_down, type: cluster_health}
@@ -714,6 +558,7 @@ spec:
         # only if it leaves the cluster with fewer than three. The alert is held for three minutes while no
         # exporter reports. With keep_firing_for, it would go on saying that a working endpoint has never responded.
         - alert: EtcdMemberDown
+          # Fires when an endpoint has never responded, and a member is missing or there are fewer than three.
           expr: |-
             etcd_monitor:endpoint_never_reached and on (cluster) (
               (last_over_time(etcd_monitor_member_configured[3m]) unless on (cluster, member) last_over_time(etcd_monitor_member_up[2m]))
@@ -738,6 +583,7 @@ spec:
         # a process's CPU time. Three rolling restarts, as for a new CA, are no crash loop. Members can
         # also crash in turn, and etcd does not tell a stop from a crash, so a fourth restart counts.
         - alert: EtcdMemberRestarting
+          # Fires when a member restarts three times in an hour, or four times if all members take turns.
           expr: |-
             max by (cluster, member) (resets(etcd_monitor_member_cpu_seconds_total[1h])) >= 3
             unless (
@@ -763,6 +609,7 @@ spec:
         # A member counts towards the quorum size as soon as it is added. Starting it
         # should take less than ten minutes.
         - alert: EtcdMemberUnstarted
+          # Fires when a listed member has never started.
           expr: max by (cluster) (last_over_time(etcd_monitor_cluster_unstarted[3m])) > 0
           for: 10m
           labels: {severity: warning, origin: exporter, kind: member_unstarted, type: cluster_health}
@@ -776,6 +623,7 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMemberUnstarted.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
         - alert: EtcdLearnerStuck
+          # Fires when a member is a learner.
           expr: max by (cluster, member) (last_over_time(etcd_monitor_member_is_learner[15m])) == 1
           for: 1h
           labels: {severity: warning, origin: exporter, kind: learner_stuck, type: cluster_health}
@@ -790,6 +638,7 @@ spec:
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
         # Silent for a day, to leave time for an upgrade.
         - alert: EtcdVersionSkew
+          # Fires when the members run different versions.
           expr: |-
             count by (cluster) (
               group by (cluster, version) (last_over_time(etcd_monitor_member_info{version!=""}[15m]))
@@ -806,6 +655,7 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdVersionSkew.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
         - alert: EtcdDowngradeOpen
+          # Fires when a member reports an enabled downgrade.
           expr: max by (cluster) (last_over_time(etcd_monitor_member_downgrade_enabled[15m])) == 1
           for: 24h
           labels: {severity: info, origin: exporter, kind: downgrade_open, type: version}
@@ -820,6 +670,7 @@ spec:
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
         # Informational: membership changes should never go unnoticed.
         - alert: EtcdMembershipChanged
+          # Fires when the member list has changed in the last 15 minutes.
           expr: max by (cluster) (increase(etcd_monitor_cluster_membership_changes_total[15m])) > 0
           labels: {severity: info, origin: exporter, kind: membership_changed, type: cluster_health}
           annotations:
@@ -835,6 +686,7 @@ spec:
         # between two scrapes would look like lag. A busy cluster writes thousands of
         # revisions in a moment, so the lag must amount to half a minute of writes.
         - alert: EtcdRevisionLag
+          # Fires when a member is more than 1000 revisions and 30 seconds of writes behind.
           expr: |-
             max by (cluster, member) (
               max without (member) (last_over_time(etcd_monitor_member_revision[3m]))
@@ -855,11 +707,19 @@ spec:
     # etcd's own alarms, and members whose data differ.
     - name: etcd-monitor-alarms
       rules:
+        # Whether an alarm still has a series, 1 or 0, while a member responds. An alarm that names no
+        # current member loses its series when it is disarmed.
+        - record: etcd_monitor:alarm_listed
+          expr: |-
+            group by (cluster, member, alarm) (etcd_monitor_member_alarm_active) or 0 * group by (cluster, member, alarm) (
+              last_over_time(etcd_monitor_member_alarm_active[1h]) and on (cluster) etcd_monitor_member_alarm_active
+            )
         # Every member reports all alarms in its status, so this works without a
         # quorum and after restarts. It also covers alarms that future versions of
         # etcd may add.
         # Tested in rules/tests/exporter_all_database.yml.
         - alert: EtcdAlarmActive
+          # Fires when a member reports an alarm, such as NOSPACE or CORRUPT.
           expr: |-
             # starts
             # A member reports the alarm.
@@ -873,9 +733,10 @@ spec:
             or (
               # holds
               group by (cluster, member, alarm) (ALERTS{alertname="EtcdAlarmActive",alertstate="firing"})
-              and on (cluster) etcd_monitor:cluster_unseen
-              # clears
-              unless on (cluster) (etcd_monitor_member_alarm_active unless on (cluster) etcd_monitor:namesake_unseen)
+              and on (cluster) (
+                etcd_monitor:cluster_unseen unless on (cluster, job, instance) etcd_monitor_member_alarm_active
+                or ALERTS{alertname="EtcdQuorumLost"} unless on (cluster) etcd_monitor_member_alarm_active
+              )
             )
           keep_firing_for: 5m
           labels: {severity: critical, origin: exporter, kind: alarm_active, type: system_alarm}
@@ -890,9 +751,10 @@ spec:
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
         # Requires --collector.hash. Hashes are compared at the same revision on all
         # members, and only rarely, so the alert is kept for a while.
-        # It is also held while the cluster is unobserved or any member is down.
+        # It is also held while there is no quorum or any member is down.
         # Tested in rules/tests/exporter_all_database.yml.
         - alert: EtcdDataInconsistent
+          # Fires when the members' hashes differ at the same revision.
           expr: |-
             # starts
             # The hashes of the members differ.
@@ -900,7 +762,10 @@ spec:
             or (
               # holds
               group by (cluster) (ALERTS{alertname="EtcdDataInconsistent",alertstate="firing"})
-              and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor:unobserved or max by (cluster, member) (etcd_monitor_member_up) == 0)
+              and on (cluster) (
+                etcd_monitor:cluster_unseen or etcd_monitor_cluster_has_quorum == 0 and on (cluster) ALERTS{alertname="EtcdQuorumLost"}
+                or max by (cluster, member) (etcd_monitor_member_up) == 0
+              )
             )
           keep_firing_for: 30m
           labels: {severity: critical, origin: exporter, kind: data_inconsistent, type: data_consistency}
@@ -930,6 +795,7 @@ spec:
         # the earlier revision.
         # Tested in rules/tests/exporter_revision.yml.
         - alert: EtcdRevisionWentBack
+          # Fires when the cluster's revision has fallen in the last hour.
           expr: |-
             # starts
             # The exporter or Prometheus has seen the revision fall.
@@ -937,7 +803,7 @@ spec:
             or (
               # holds
               group by (cluster) (ALERTS{alertname="EtcdRevisionWentBack",alertstate="firing"})
-              and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor:unobserved)
+              and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor_cluster_has_quorum == 0 and on (cluster) ALERTS{alertname="EtcdQuorumLost"})
             )
           keep_firing_for: 5m
           labels: {severity: critical, origin: exporter, kind: revision_went_back, type: data_consistency}
@@ -952,6 +818,7 @@ spec:
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
         # Tested in rules/tests/exporter_revision.yml.
         - alert: EtcdMemberDataDiffers
+          # Fires when a member has another revision than its peers at the same raft index.
           expr: |-
             # starts
             max by (cluster, member) (etcd_monitor_member_data_differs) == 1
@@ -960,7 +827,7 @@ spec:
               group by (cluster, member) (ALERTS{alertname="EtcdMemberDataDiffers",alertstate="firing"})
               and on (cluster, member) etcd_monitor:member_unseen
               # clears
-              unless on (cluster, member) etcd_monitor_member_data_differs
+              unless on (cluster, member) (etcd_monitor_member_data_differs unless on (cluster) etcd_monitor:cluster_unseen)
             )
           keep_firing_for: 5m
           labels: {severity: critical, origin: exporter, kind: member_data_differs, type: data_consistency}
@@ -979,6 +846,7 @@ spec:
     - name: etcd-monitor-keys
       rules:
         - alert: EtcdKeysFell
+          # Fires when at least `keys_fall_ratio` of the keys, and `keys_fall_min` of them, have vanished within minutes.
           expr: max by (cluster) (max_over_time(etcd_monitor_cluster_keys_fell[45m])) > 0
           labels: {severity: warning, origin: exporter, kind: keys_fell, type: data_consistency}
           annotations:
@@ -1004,11 +872,12 @@ spec:
           expr: max by (cluster) (last_over_time(etcd_monitor_member_revision[3m]))
         - record: etcd_monitor:compact_revision
           expr: max by (cluster) (last_over_time(etcd_monitor_member_compact_revision[3m]))
-        # While no exporter monitors the cluster, the last value is carried over. That costs
-        # much less than a range of a day.
+        # The quotient comes first, so that the larger quota of another cluster with the same name cannot hide a full database.
         - record: etcd_monitor:db_quota_ratio
           expr: |-
-            etcd_monitor:db_size_bytes / on (cluster, member) etcd_monitor:db_quota_bytes or on (cluster, member) (last_over_time(etcd_monitor:db_quota_ratio[15m]) and on (cluster) etcd_monitor:unobserved)
+            max by (cluster, member) (
+              last_over_time(etcd_monitor_member_db_size_bytes[3m]) / max without (source) (last_over_time(etcd_monitor_member_db_quota_bytes[3m]))
+            )
         # etcd raises NOSPACE by the size of the whole file, not by the part in use.
         # Without a quota the exporter reports +Inf, and the ratio is 0.
         #
@@ -1016,6 +885,7 @@ spec:
         # EtcdAlarmActive began, it keeps firing until that has ended. It counts as sent a minute
         # after its `for` has elapsed.
         - alert: EtcdDatabaseNearQuota
+          # Fires when the file exceeds `db_quota_ratio_warning` of its quota, or leaves less than `min_disk_space_percent` free.
           expr: |-
             etcd_monitor:db_quota_ratio and on (cluster, member) (
               etcd_monitor:db_quota_ratio > on (cluster) group_left () min by (cluster) (
@@ -1023,7 +893,7 @@ spec:
               )
               or ALERTS_FOR_STATE{alertname="EtcdDatabaseNearQuota",kind="database_near_quota",severity="warning"} + 11 * 60
               < on (cluster) group_left () min by (cluster) (ALERTS_FOR_STATE{alertname="EtcdAlarmActive",alarm="NOSPACE"})
-            ) and on (cluster, member) etcd_monitor:db_size_bytes
+            )
           for: 10m
           labels: {severity: warning, origin: exporter, kind: database_near_quota, type: disk_usage}
           annotations:
@@ -1035,19 +905,14 @@ spec:
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-        # The ratio if it is above the critical limit, 0 if it is not, and absent if that is unknown.
-        - record: etcd_monitor:db_quota_ratio:critical
-          expr: |-
-            etcd_monitor:db_quota_ratio * on (cluster, member) (
-              etcd_monitor:db_quota_ratio > bool on (cluster) group_left () etcd_monitor:threshold{name="db_quota_ratio_critical"}
-            )
         # This page does not begin once the database is full, because it would come too late.
         # Tested in rules/tests/exporter_all_database.yml.
         - alert: EtcdDatabaseNearQuota
+          # Fires when the file exceeds `db_quota_ratio_critical` of its quota, and is not full yet.
           expr: |-
             # starts
             (
-              max by (cluster, member) (etcd_monitor:db_quota_ratio:critical) > 0
+              max by (cluster, member) (etcd_monitor:db_quota_ratio > on (cluster) group_left () etcd_monitor:threshold{name="db_quota_ratio_critical"})
               # A NOSPACE alarm keeps this page from starting, but does not end it.
               unless on (cluster) (
                 ALERTS{alertname="EtcdAlarmActive",alarm="NOSPACE"}
@@ -1057,9 +922,11 @@ spec:
             or (
               # holds
               0 * group by (cluster, member) (ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing",severity="critical"})
-              and on (cluster, member) last_over_time(etcd_monitor:member_unseen[3m])
-              # clears
-              unless on (cluster, member) etcd_monitor:db_quota_ratio:critical == 0
+              and on (cluster, member) (
+                # The member is listed without a size, or its whole cluster is unseen.
+                last_over_time(etcd_monitor_member_configured[3m]) unless on (cluster, member) etcd_monitor:db_quota_ratio
+                or ALERTS{alertname="EtcdDatabaseNearQuota"} and on (cluster) etcd_monitor:cluster_unseen
+              )
             )
           for: 5m
           labels: {severity: critical, origin: exporter, kind: database_near_quota, type: disk_usage}
@@ -1074,6 +941,7 @@ spec:
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
         # A limit in bytes, independent of the quota.
         - alert: EtcdDatabaseNearQuota
+          # Fires when the file exceeds `max_database_size_mb`.
           expr: |-
             etcd_monitor:db_size_bytes > on (cluster) group_left () etcd_monitor:threshold{name="max_db_size_bytes"}
           for: 10m
@@ -1091,6 +959,7 @@ spec:
         # EtcdDatabaseNearQuota fires. The data is from the last census that a backup job
         # has pushed, if that is less than two days old.
         - alert: EtcdDatabaseResourceLarge
+          # Fires when one resource in a recent census takes half of `db_quota_ratio_warning` of the quota.
           expr: |-
             max by (cluster, resource) (etcd_monitor_census_resource_bytes{resource!="other"}) / on (cluster) group_left () min by (cluster) (etcd_monitor:db_quota_bytes) > on (cluster) group_left () (etcd_monitor:threshold{name="db_quota_ratio_warning"} / 2) and on (cluster) time() - max by (cluster) (etcd_monitor_census_timestamp_seconds) < 172800
           labels: {severity: warning, origin: exporter, kind: database_resource_large, type: disk_usage}
@@ -1103,12 +972,21 @@ spec:
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseResourceLarge.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-        # The minimum applies to the space that a defragmentation would free, not to
-        # the space in use: a large, nearly empty file is exactly the case that
-        # matters.
+        # The minimum applies to the space that a defragmentation would free, not to the space in use: a large,
+        # nearly empty file is exactly the case that matters.
+        - record: etcd_monitor:db_fragmented_bytes
+          expr: (etcd_monitor:db_size_bytes - etcd_monitor:db_in_use_bytes > 209715200) > etcd_monitor:db_in_use_bytes
+        # The free space comes back with each compaction, so the alert ends only when the file shrinks,
+        # or has not been fragmented for a day.
         - alert: EtcdDatabaseFragmented
+          # Fires when more than half of the file, and more than 200 MiB, is free.
           expr: |-
-            etcd_monitor:db_size_bytes - on (cluster, member) etcd_monitor:db_in_use_bytes > 209715200 and on (cluster, member) etcd_monitor:db_in_use_bytes / on (cluster, member) etcd_monitor:db_size_bytes < 0.5
+            max by (cluster, member) (
+              etcd_monitor:db_fragmented_bytes
+              or etcd_monitor:db_size_bytes - etcd_monitor:db_in_use_bytes
+              and on (cluster, member) ALERTS{alertname="EtcdDatabaseFragmented",alertstate="firing"}
+              and last_over_time(etcd_monitor:db_fragmented_bytes[1d]) unless resets(etcd_monitor:db_size_bytes[10m]) > 0
+            )
           for: 30m
           labels: {severity: info, origin: exporter, kind: database_fragmented, type: disk_usage}
           annotations:
@@ -1123,6 +1001,7 @@ spec:
         # Only for clusters that have been compacted before. Some are never compacted
         # on purpose; for those, the alerts on the size are enough.
         - alert: EtcdCompactionStalled
+          # Fires when a cluster that was compacted before adds 10,000 revisions in two hours without a compaction.
           expr: |-
             etcd_monitor:revision - on (cluster) (etcd_monitor:revision offset 2h) > 10000 and on (cluster) changes(etcd_monitor:compact_revision[2h]) == 0 and on (cluster) etcd_monitor:compact_revision > 0
           for: 30m
@@ -1136,6 +1015,46 @@ spec:
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCompactionStalled.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+    # Growth over hours.
+    - name: etcd-monitor-growth-trends
+      interval: 1m
+      rules:
+        # Slow growth: the fraction of the quota that the data will take in a day if that is over 1,
+        # otherwise 0. The conditions exclude a cluster that was just filled.
+        # Tested in rules/tests/exporter_all_history.yml and exporter_all_mixin.yml.
+        - record: etcd_monitor:db_overflow_ratio
+          expr: |-
+            (
+              # The trends over two and six hours both exceed the quota.
+              predict_linear(etcd_monitor:db_in_use_bytes[2h], 86400) / last_over_time(etcd_monitor:db_quota_bytes[5m]) > 1
+              and predict_linear(etcd_monitor:db_in_use_bytes[6h], 86400) > last_over_time(etcd_monitor:db_quota_bytes[5m])
+              # There are three hours of history, and enough data.
+              and last_over_time(etcd_monitor:db_in_use_bytes[10m] offset 3h)
+              and etcd_monitor:db_in_use_bytes > 0.3 * etcd_monitor:db_quota_bytes
+              # If the file is smaller than the data was, the trend predates a repair.
+              unless etcd_monitor:db_size_bytes < 0.9 * max_over_time(etcd_monitor:db_in_use_bytes[2h])
+            )
+            or 0 * etcd_monitor:db_in_use_bytes
+        # Slow growth that has lasted for half an hour.
+        - record: etcd_monitor:db_slow_growth
+          expr: |-
+            min_over_time(etcd_monitor:db_overflow_ratio[30m1s]) > 0
+            # It is ignored if one burst explains it.
+            unless max_over_time(etcd_monitor:db_data_burst_ratio[2h])
+              > 0.9 * (max_over_time(etcd_monitor:db_data_ratio[2h]) - min_over_time(etcd_monitor:db_data_ratio[6h]))
+            # Below half the quota, it is ignored after any large burst.
+            unless (max_over_time(etcd_monitor:db_data_burst_ratio[2h]) > 0.03 and etcd_monitor:db_in_use_bytes < etcd_monitor:db_quota_bytes / 2)
+        # Most of the growth was compacted away. The file keeps its size, so it still yields a forecast.
+        # Tested in rules/tests/exporter_growth_filling.yml.
+        - record: etcd_monitor:db_growth_compacted
+          expr: |-
+            etcd_monitor:db_in_use_bytes < 0.9 * max_over_time(etcd_monitor:db_in_use_bytes[2h])
+            and etcd_monitor:db_in_use_bytes < (min_over_time(etcd_monitor:db_in_use_bytes[2h]) + etcd_monitor:db_size_bytes) / 2
+            # The quota applies to the file.
+            and etcd_monitor:db_quota_ratio <= 0.95
+            # Regular batches have been leaving more and more data behind.
+            unless min_over_time(etcd_monitor:db_in_use_bytes[2h]) - min_over_time(etcd_monitor:db_in_use_bytes[6h])
+              > (etcd_monitor:db_quota_bytes - etcd_monitor:db_in_use_bytes) / 48
     # When the database will reach its quota.
     - name: etcd-monitor-growth
       rules:
@@ -1152,22 +1071,6 @@ spec:
           expr: etcd_monitor:db_file_ratio - min_over_time(etcd_monitor:db_file_ratio[8m])
         - record: etcd_monitor:db_data_burst_ratio
           expr: etcd_monitor:db_data_ratio - min_over_time(etcd_monitor:db_data_ratio[8m])
-        # Slow growth: the fraction of the quota that the data will take in a day if that is over 1,
-        # otherwise 0. The conditions exclude a cluster that was just filled.
-        # Tested in rules/tests/exporter_all_history.yml and exporter_all_mixin.yml.
-        - record: etcd_monitor:db_overflow_ratio
-          expr: |-
-            (
-              # The trends over two and six hours both exceed the quota.
-              predict_linear(etcd_monitor:db_in_use_bytes[2h], 86400) / last_over_time(etcd_monitor:db_quota_bytes[5m]) > 1
-              and predict_linear(etcd_monitor:db_in_use_bytes[6h], 86400) > last_over_time(etcd_monitor:db_quota_bytes[5m])
-              # There are three hours of history, and enough data.
-              and last_over_time(etcd_monitor:db_in_use_bytes[10m] offset 3h)
-              and etcd_monitor:db_data_ratio > 0.3
-              # If the file is smaller than the data was, the trend predates a repair.
-              unless etcd_monitor:db_size_bytes < 0.9 * max_over_time(etcd_monitor:db_in_use_bytes[2h])
-            )
-            or 0 * etcd_monitor:db_data_ratio
         # Fast growth: the seconds left until the quota is reached. In each branch, the first condition
         # is the forecast. The second subtracts the largest burst from the growth over a longer range,
         # which cancels out a single import or snapshot. The remaining growth must be significant
@@ -1214,22 +1117,8 @@ spec:
               or (1 - etcd_monitor:db_data_ratio) / (deriv(etcd_monitor:db_data_ratio[30m]) > 0) < 6 * 3600
             )
             and (
-              (
-                (
-                  # It begins with fast growth, or after half an hour of slow growth.
-                  etcd_monitor:db_fast_fill_seconds
-                  or (
-                    min_over_time(etcd_monitor:db_overflow_ratio[30m1s]) > 0
-                    # Slow growth is ignored if one burst explains it.
-                    unless max_over_time(etcd_monitor:db_data_burst_ratio[2h])
-                      > 0.9 * (max_over_time(etcd_monitor:db_data_ratio[2h]) - min_over_time(etcd_monitor:db_data_ratio[6h]))
-                    # Below half the quota, it is ignored after any large burst.
-                    unless (max_over_time(etcd_monitor:db_data_burst_ratio[2h]) > 0.03 and etcd_monitor:db_data_ratio < 0.5)
-                  )
-                )
-                # It does not begin if the file is already full.
-                unless etcd_monitor:db_file_ratio > 0.98
-              )
+              # It begins with fast or slow growth, unless the file is already full.
+              ((etcd_monitor:db_fast_fill_seconds or etcd_monitor:db_slow_growth) unless etcd_monitor:db_file_ratio > 0.98)
               # It continues until the file shrinks.
               or (etcd_monitor:db_filling_seconds unless etcd_monitor:db_file_ratio < 0.9 * max_over_time(etcd_monitor:db_file_ratio[8m]))
             )
@@ -1237,22 +1126,11 @@ spec:
         - record: etcd_monitor:db_growth_paused
           expr: |-
             max_over_time(etcd_monitor:db_data_burst_ratio[5m]) < max_over_time(etcd_monitor:db_data_burst_ratio[2h]) / 5 and etcd_monitor:db_file_burst_ratio == 0
-        # The growth has paused, and most of it was compacted away. The file keeps its size, so it still
-        # yields a forecast. That series is left running, so that new growth alerts at once.
-        # Tested in rules/tests/exporter_growth_filling.yml.
-        - record: etcd_monitor:db_growth_undone
-          expr: |-
-            etcd_monitor:db_growth_paused
-            and etcd_monitor:db_data_ratio < 0.9 * max_over_time(etcd_monitor:db_data_ratio[2h])
-            and etcd_monitor:db_data_ratio < (min_over_time(etcd_monitor:db_data_ratio[2h]) + etcd_monitor:db_file_ratio) / 2
-            # The quota applies to the file.
-            and etcd_monitor:db_file_ratio <= 0.95
-            # Regular batches have been leaving more and more data behind.
-            unless min_over_time(etcd_monitor:db_data_ratio[2h]) - min_over_time(etcd_monitor:db_data_ratio[6h]) > (1 - etcd_monitor:db_data_ratio) / 48
         # While the file is growing, the value is the exporter's own forecast, which the page and the
         # dashboards also show.
         # Tested in rules/tests/exporter_growth.yml and exporter_growth_filling.yml.
         - alert: EtcdDatabaseFillingUp
+          # Fires when fast growth will reach the quota within two hours, or steady growth within a day.
           expr: |-
             round(
               # The forecast of the exporter is preferred if it is under two days.
@@ -1262,7 +1140,8 @@ spec:
               )
               or max by (cluster, member) (etcd_monitor:db_filling_seconds)
             , 60)
-            unless on (cluster, member) etcd_monitor:db_growth_undone
+            # The forecast is left running after a compaction, so that new growth alerts at once.
+            unless on (cluster, member) (etcd_monitor:db_growth_paused and etcd_monitor:db_growth_compacted)
           labels: {severity: warning, origin: exporter, kind: database_filling_up, type: disk_usage}
           annotations:
             summary: 'The database on {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is filling up.'
@@ -1293,10 +1172,11 @@ spec:
               # Little time was left just now, as between two batches of writes.
               etcd_monitor:db_file_ratio > 0.5
               and (last_over_time(etcd_monitor:db_seconds_left[6m]) or min_over_time(etcd_monitor:db_filling_seconds[6m]) < 15 * 60)
-              unless etcd_monitor:db_growth_undone
+              unless (etcd_monitor:db_growth_paused and etcd_monitor:db_growth_compacted)
             )
         # Tested in rules/tests/exporter_growth_filling.yml.
         - alert: EtcdDatabaseFillingUp
+          # Fires when a growing file above half its quota will reach it within 15 minutes.
           expr: |-
             # starts
             min by (cluster, member) (etcd_monitor:db_seconds_left)
@@ -1306,7 +1186,7 @@ spec:
               and on (cluster, member) (last_over_time(etcd_monitor:member_unseen[3m]) or etcd_monitor:db_file_ratio)
               # clears
               # The file is measured and is out of danger.
-              unless on (cluster, member) (etcd_monitor:db_file_ratio unless etcd_monitor:db_endangered)
+              unless on (cluster, member) (etcd_monitor:db_file_ratio unless etcd_monitor:db_endangered unless on (cluster) etcd_monitor:cluster_unseen)
             )
           labels: {severity: critical, origin: exporter, kind: database_filling_up, type: disk_usage}
           annotations:
@@ -1325,6 +1205,7 @@ spec:
         # The range equals that of the page. Otherwise this warning would be sent when the page ends
         # and stops muting it.
         - alert: EtcdCertificateExpiring
+          # Fires when a certificate expires within `certificate_warning_seconds`.
           expr: |-
             min by (cluster, endpoint, file, subject) (label_replace(label_join(
               last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[12m])
@@ -1344,6 +1225,7 @@ spec:
         # removed.
         # Tested in rules/tests/exporter_certificates.yml.
         - alert: EtcdCertificateExpiring
+          # Fires when a certificate expires within `certificate_critical_seconds`.
           expr: |-
             # starts
             # The time left is below the critical limit.
@@ -1389,6 +1271,7 @@ spec:
     - name: etcd-monitor-backups
       rules:
         - alert: EtcdSnapshotTooOld
+          # Fires when the newest backup is older than `snapshot_max_age_seconds`.
           expr: |-
             time() - max by (cluster) (last_over_time(etcd_monitor_snapshot_last_success_timestamp_seconds[15m])) > on (cluster) group_left () etcd_monitor:threshold{name="snapshot_max_age_seconds"}
           for: 10m
@@ -1407,13 +1290,14 @@ spec:
         - record: etcd_monitor:first_snapshot_awaited_timestamp_seconds
           expr: |-
             (
-              -Inf * group by (cluster) (etcd_monitor_snapshots > 0 or ALERTS{alertname="EtcdSnapshotNeverTaken",alertstate="firing"})
+              -Inf * group by (cluster) (etcd_monitor_snapshots > 0 or ALERTS{alertname="EtcdSnapshotNeverTaken",alertstate="firing"} offset 1ms)
               or min by (cluster) (last_over_time(etcd_monitor:first_snapshot_awaited_timestamp_seconds[1d]))
               or time() * group by (cluster) (etcd_monitor_snapshots)
             ) and on (cluster) last_over_time(etcd_monitor_snapshots[15m])
         # The first backup may take as long as a backup may be old, of which `for` is the last hour.
         # A location that cannot be read gets only that hour.
         - alert: EtcdSnapshotNeverTaken
+          # Fires when the backups' location cannot be read, is empty again, or has stayed empty for `snapshot_max_age_seconds`.
           expr: |-
             max by (cluster) (last_over_time(etcd_monitor_snapshots[15m]) or last_over_time(etcd_monitor_snapshots_readable[15m]) == 0) == 0 unless on (cluster) (
               time() - etcd_monitor:first_snapshot_awaited_timestamp_seconds
@@ -1433,6 +1317,7 @@ spec:
         # Not every backup has to be tested, but one in seven must be. If there has been
         # no backup since the last test, the two alerts above fire instead.
         - alert: EtcdSnapshotUnproven
+          # Fires when no backup has passed a test restore, or none for seven times `snapshot_max_age_seconds`.
           expr: |-
             (
               max by (cluster) (last_over_time(etcd_monitor_snapshots_proven[15m])) == 0
@@ -1457,8 +1342,7 @@ spec:
             run_on: the exporter's host
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSnapshotUnproven.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-    # Restarts between two scrapes, which EtcdLatencySLOBurn ignores. This is a separate group because
-    # the PrometheusRule that contains the alert has no room for it.
+    # Restarts between two scrapes, which EtcdLatencySLOBurn ignores.
     - name: etcd-monitor-restarts
       rules:
         # Members that have just restarted, although no scrape saw them down.
@@ -1498,71 +1382,6 @@ spec:
     # Latency and availability as measured by the exporter's probes: about one read of
     # each kind per second and member, plus writes if they are enabled. Probes run
     # even when clients are idle, so there is always data.
-    - name: etcd-monitor-latency-bounds # Mimir and Grafana Cloud accept at most 20 rules in a group
-      rules:
-        # The histogram bucket that represents max_latency_seconds: the smallest bound
-        # that is not below it, or else the last. Prometheus 2 writes whole numbers as 1,
-        # Prometheus 3 as 1.0.
-        - record: etcd_monitor:latency_bound
-          expr: max by (cluster) (etcd_monitor:threshold{name="max_latency_seconds"} <= 0.0005)
-          labels: {le: "0.0005"}
-        - record: etcd_monitor:latency_bound
-          expr: max by (cluster) (0.0005 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.001)
-          labels: {le: "0.001"}
-        - record: etcd_monitor:latency_bound
-          expr: max by (cluster) (0.001 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.002)
-          labels: {le: "0.002"}
-        - record: etcd_monitor:latency_bound
-          expr: max by (cluster) (0.002 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.0025)
-          labels: {le: "0.0025"}
-        - record: etcd_monitor:latency_bound
-          expr: max by (cluster) (0.0025 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.005)
-          labels: {le: "0.005"}
-        - record: etcd_monitor:latency_bound
-          expr: max by (cluster) (0.005 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.01)
-          labels: {le: "0.01"}
-        - record: etcd_monitor:latency_bound
-          expr: max by (cluster) (0.01 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.02)
-          labels: {le: "0.02"}
-        - record: etcd_monitor:latency_bound
-          expr: max by (cluster) (0.02 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.025)
-          labels: {le: "0.025"}
-        - record: etcd_monitor:latency_bound
-          expr: max by (cluster) (0.025 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.05)
-          labels: {le: "0.05"}
-        - record: etcd_monitor:latency_bound
-          expr: max by (cluster) (0.05 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.1)
-          labels: {le: "0.1"}
-        - record: etcd_monitor:latency_bound
-          expr: max by (cluster) (0.1 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.2)
-          labels: {le: "0.2"}
-        - record: etcd_monitor:latency_bound
-          expr: max by (cluster) (0.2 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.25)
-          labels: {le: "0.25"}
-        - record: etcd_monitor:latency_bound
-          expr: max by (cluster) (0.25 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.5)
-          labels: {le: "0.5"}
-        - record: etcd_monitor:latency_bound
-          expr: max by (cluster) (0.5 < etcd_monitor:threshold{name="max_latency_seconds"} <= 1)
-          labels: {le: "1"}
-        - record: etcd_monitor:latency_bound
-          expr: max by (cluster) (0.5 < etcd_monitor:threshold{name="max_latency_seconds"} <= 1)
-          labels: {le: "1.0"}
-        - record: etcd_monitor:latency_bound
-          expr: max by (cluster) (1 < etcd_monitor:threshold{name="max_latency_seconds"} <= 2)
-          labels: {le: "2"}
-        - record: etcd_monitor:latency_bound
-          expr: max by (cluster) (1 < etcd_monitor:threshold{name="max_latency_seconds"} <= 2)
-          labels: {le: "2.0"}
-        - record: etcd_monitor:latency_bound
-          expr: max by (cluster) (2 < etcd_monitor:threshold{name="max_latency_seconds"} <= 2.5)
-          labels: {le: "2.5"}
-        - record: etcd_monitor:latency_bound
-          expr: max by (cluster) (2.5 < etcd_monitor:threshold{name="max_latency_seconds"})
-          labels: {le: "5"}
-        - record: etcd_monitor:latency_bound
-          expr: max by (cluster) (2.5 < etcd_monitor:threshold{name="max_latency_seconds"})
-          labels: {le: "5.0"}
     - name: etcd-monitor-probes
       rules:
         # The second operand is for a Prometheus that stores only native histograms.
@@ -1571,76 +1390,8 @@ spec:
             histogram_quantile(0.99, sum by (cluster, member, op, le) (rate(etcd_monitor_probe_duration_seconds_bucket[5m]))) >= 0 or histogram_quantile(0.99, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
         - record: etcd_monitor:probes_answered:rate5m
           expr: sum by (cluster, member, op) (rate(etcd_monitor_probes_answered_total[5m]))
-        # Probes that were answered too late. Timeouts count as failed instead, even if they were
-        # shorter than the limit, which is why the difference can be negative.
-        # histogram_fraction() needs a literal number as its bound, so each bound is spelled
-        # out. Without probes, the fraction is NaN. `>= 0` removes that, because it would spoil the
-        # sums of the next six hours. VictoriaMetrics lacks histogram_count(), so counters replace it.
         - record: etcd_monitor:probes_slow:rate5m
-          expr: |-
-            clamp_min(etcd_monitor:probes_answered:rate5m - on (cluster, member, op) (
-              sum by (cluster, member, op) (
-                rate(etcd_monitor_probe_duration_seconds_bucket[5m])
-                and on (cluster, le) etcd_monitor:latency_bound
-              )
-              or ((
-                (
-                  histogram_fraction(0, 0.0005, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-                  and on (cluster) etcd_monitor:latency_bound{le="0.0005"}
-                ) or (
-                  histogram_fraction(0, 0.001, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-                  and on (cluster) etcd_monitor:latency_bound{le="0.001"}
-                ) or (
-                  histogram_fraction(0, 0.002, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-                  and on (cluster) etcd_monitor:latency_bound{le="0.002"}
-                ) or (
-                  histogram_fraction(0, 0.0025, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-                  and on (cluster) etcd_monitor:latency_bound{le="0.0025"}
-                ) or (
-                  histogram_fraction(0, 0.005, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-                  and on (cluster) etcd_monitor:latency_bound{le="0.005"}
-                ) or (
-                  histogram_fraction(0, 0.01, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-                  and on (cluster) etcd_monitor:latency_bound{le="0.01"}
-                ) or (
-                  histogram_fraction(0, 0.02, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-                  and on (cluster) etcd_monitor:latency_bound{le="0.02"}
-                ) or (
-                  histogram_fraction(0, 0.025, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-                  and on (cluster) etcd_monitor:latency_bound{le="0.025"}
-                ) or (
-                  histogram_fraction(0, 0.05, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-                  and on (cluster) etcd_monitor:latency_bound{le="0.05"}
-                ) or (
-                  histogram_fraction(0, 0.1, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-                  and on (cluster) etcd_monitor:latency_bound{le="0.1"}
-                ) or (
-                  histogram_fraction(0, 0.2, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-                  and on (cluster) etcd_monitor:latency_bound{le="0.2"}
-                ) or (
-                  histogram_fraction(0, 0.25, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-                  and on (cluster) etcd_monitor:latency_bound{le="0.25"}
-                ) or (
-                  histogram_fraction(0, 0.5, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-                  and on (cluster) etcd_monitor:latency_bound{le="0.5"}
-                ) or (
-                  histogram_fraction(0, 1, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-                  and on (cluster) etcd_monitor:latency_bound{le="1"}
-                ) or (
-                  histogram_fraction(0, 2, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-                  and on (cluster) etcd_monitor:latency_bound{le="2"}
-                ) or (
-                  histogram_fraction(0, 2.5, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-                  and on (cluster) etcd_monitor:latency_bound{le="2.5"}
-                ) or (
-                  histogram_fraction(0, 5, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[5m])))
-                  and on (cluster) etcd_monitor:latency_bound{le="5"}
-                )
-              ) >= 0) * on (cluster, member, op) sum by (cluster, member, op) (
-                etcd_monitor:probes_answered:rate5m or on (reason) rate(etcd_monitor_probe_errors_total{reason="timeout"}[5m])
-              )
-              or on (cluster, member, op) etcd_monitor:probes_answered:rate5m == 0
-            ), 0)
+          expr: sum by (cluster, member, op) (rate(etcd_monitor_probes_slow_total[5m]))
         # Missing permissions or a wrong CA are problems of our configuration, not
         # failures of etcd.
         - record: etcd_monitor:probes_failed:rate5m
@@ -1683,16 +1434,10 @@ spec:
         - record: etcd_monitor:probes_bad:ratio30m
           expr: |-
             quantile by (cluster, op) (0.5, sum_over_time(etcd_monitor:probes_bad:rate5m[30m]) / sum_over_time(etcd_monitor:probes:rate5m[30m]))
-        - record: etcd_monitor:probes_bad:ratio1h
-          expr: |-
-            quantile by (cluster, op) (0.5, sum_over_time(etcd_monitor:probes_bad:rate5m[1h]) / sum_over_time(etcd_monitor:probes:rate5m[1h]))
-        - record: etcd_monitor:probes_bad:ratio6h
-          expr: |-
-            quantile by (cluster, op) (0.5, sum_over_time(etcd_monitor:probes_bad:rate5m[6h]) / sum_over_time(etcd_monitor:probes:rate5m[6h]))
         # This is per member, to distinguish one slow member from a slow cluster. With only one probe
         # every ten seconds, the 99th percentile is a single sample, so at least two must be slow.
         # Interpolation can lift the percentile above a limit that lies inside a bucket, so some probes
-        # must be beyond that bucket. A percentile beyond the last bucket is reported as its bound, 5 s.
+        # must really be slow. A percentile beyond the last bucket is reported as its bound, 5 s.
         # The timeouts of a member that was down raise its percentile, but must not fire the alert.
         - record: etcd_monitor:probe_latency_high
           expr: |-
@@ -1702,11 +1447,9 @@ spec:
             ) and on (cluster, member, op) (etcd_monitor:probes_answered:rate5m >= 0.12 or etcd_monitor:probes_slow:rate5m > 1.5 / 300) unless on (cluster, member, op) etcd_monitor:probes_slow:rate5m < 0.001 * etcd_monitor:probes_answered:rate5m unless on (cluster, member, op) (etcd_monitor:probes_bad:rate5m < 0.01 * etcd_monitor:probes:rate5m and etcd_monitor:probes_failed:rate5m > 0) unless on (cluster, member) max_over_time(etcd_monitor_member_defrag_inflight[10m]) == 1
         - record: etcd_monitor:probe_latency_high:ongoing
           expr: |-
-            (
-              histogram_quantile(0.99, sum by (cluster, member, op, le) (rate(etcd_monitor_probe_duration_seconds_bucket[2m]))) >= 0
-              or histogram_quantile(0.99, sum by (cluster, member, op) (rate(etcd_monitor_probe_duration_seconds[2m]))) >= 0
-            ) > bool on (cluster) group_left () clamp_max(etcd_monitor:threshold{name="max_latency_seconds"}, 4.999) and on (cluster, member, op) etcd_monitor:probe_latency_high
+            sum by (cluster, member, op) (rate(etcd_monitor_probes_slow_total[2m]) or rate(etcd_monitor_probe_errors_total{reason="timeout"}[2m])) > bool on (cluster, member, op) 0.01 * etcd_monitor:probes:rate5m and on (cluster, member, op) etcd_monitor:probe_latency_high
         - alert: EtcdProbeLatencyHigh
+          # Fires when the 99th percentile of a member's probes over five minutes exceeds `max_latency_ms`.
           expr: |-
             etcd_monitor:probe_latency_high
             # A single episode ended before the alert was due.
@@ -1732,7 +1475,7 @@ spec:
         # ends the alert soon after the problem does.
         - record: etcd_monitor:probes_bad:fast_burn
           expr: |-
-            etcd_monitor:probes_bad:ratio1h > 14.4 * 0.001 and on (cluster, op) etcd_monitor:probes_bad:ratio5m > 14.4 * 0.001
+            quantile by (cluster, op) (0.5, sum_over_time(etcd_monitor:probes_bad:rate5m[1h]) / sum_over_time(etcd_monitor:probes:rate5m[1h])) > 14.4 * 0.001 and on (cluster, op) etcd_monitor:probes_bad:ratio5m > 14.4 * 0.001
         # Whether probes were slow or failed in the last two minutes, 1 or 0. Each fall to 0 marks the
         # end of an episode.
         - record: etcd_monitor:probes_bad:ongoing
@@ -1743,18 +1486,8 @@ spec:
             or group by (cluster, op) (
               rate(etcd_monitor_probe_errors_total[2m]) > 0 and on (cluster, member, op) etcd_monitor:probes_bad:rate5m > 0
             )
-            # Otherwise their latency decides, without members whose timeouts are ignored. The
-            # percentile cannot exceed the last bound, 5 s.
-            or on (cluster, op) (
-              histogram_quantile(0.99, sum by (cluster, op, le) (
-                rate(etcd_monitor_probe_duration_seconds_bucket[2m])
-                unless on (cluster, member, op) rate(etcd_monitor_probe_errors_total{reason="timeout"}[2m]) > 0
-              )) >= 0
-              or histogram_quantile(0.99, sum by (cluster, op) (
-                rate(etcd_monitor_probe_duration_seconds[2m])
-                unless on (cluster, member, op) rate(etcd_monitor_probe_errors_total{reason="timeout"}[2m]) > 0
-              )) >= 0
-            ) > bool on (cluster) group_left () clamp_max(etcd_monitor:threshold{name="max_latency_seconds"}, 4.999)
+            # More than one in a hundred is slow.
+            or sum by (cluster, op) (rate(etcd_monitor_probes_slow_total[2m])) > bool 0.01 * sum by (cluster, op) (rate(etcd_monitor_probes_answered_total[2m]))
         # There are enough probes and enough history, and no outage page already reports that requests
         # are failing.
         - record: etcd_monitor:probes_conclusive
@@ -1776,6 +1509,7 @@ spec:
             )
         # Tested in rules/tests/exporter_latency_burn.yml.
         - alert: EtcdLatencySLOBurn
+          # Fires when over 1.44 % of the median member's probes fail or exceed `max_latency_ms`, over both one hour and five minutes.
           expr: |-
             # starts
             (
@@ -1788,8 +1522,7 @@ spec:
               0 * group by (cluster, op) (ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="critical"})
               and on (cluster) last_over_time(etcd_monitor:cluster_unseen[5m])
               # clears
-              # Without the exporter, the limit is forgotten before the probes are, and none counts as slow.
-              unless on (cluster, op) (etcd_monitor:probes_bad:ratio5m <= 14.4 * 0.001 unless on (cluster) etcd_monitor:exporter_missed)
+              unless on (cluster, op) (etcd_monitor:probes_bad:ratio5m <= 14.4 * 0.001 unless on (cluster) etcd_monitor:cluster_unseen)
             )
           for: 2m
           labels: {severity: critical, origin: exporter, kind: latency_slo_burn, type: high_latency}
@@ -1802,9 +1535,17 @@ spec:
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLatencySLOBurn.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+    # Probes over hours.
+    - name: etcd-monitor-probes-trends
+      interval: 1m
+      rules:
+        - record: etcd_monitor:probes_bad:ratio6h
+          expr: |-
+            quantile by (cluster, op) (0.5, sum_over_time(etcd_monitor:probes_bad:rate5m[6h]) / sum_over_time(etcd_monitor:probes:rate5m[6h]))
         # An outage that had its own alert stays in the long windows after its repair. It
         # counts only if the failures go on. A single restart of each member does not count either.
         - alert: EtcdLatencySLOBurn
+          # Fires when over 0.6 % of the median member's probes fail or exceed `max_latency_ms`, over both six hours and 30 minutes.
           expr: |-
             etcd_monitor:probes_bad:ratio6h > 6 * 0.001 and on (cluster, op) etcd_monitor:probes_bad:ratio30m > 6 * 0.001 and on (cluster, op) sum by (cluster, op) (etcd_monitor:probes:rate5m) >= 0.02 and on (cluster, op) last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 3h) unless on (cluster, op) (
               etcd_monitor:probes_bad:ratio5m <= 6 * 0.001
@@ -1830,58 +1571,29 @@ spec:
     # directly.
     - name: etcd-monitor-disk
       rules:
-        # According to etcd's documentation, 10 ms is healthy. 0.1 s is the heartbeat
-        # interval, 0.5 s half the election timeout. An idle member has too few
-        # samples for a percentile. Only histogram_count() could count the samples of a
-        # native histogram, and vmalert does not start with that function. Proposals are
-        # counted instead, because they cause the syncs and commits.
+        # According to etcd's documentation, 10 ms is healthy. 0.1 s is the heartbeat interval, 0.5 s half the
+        # election timeout. A page depends on this percentile, so Prometheus keeps its window: the exporter's
+        # would be empty after a restart.
         - record: etcd_monitor:wal_fsync_seconds:p99
           expr: |-
-            (
-              histogram_quantile(0.99, sum by (cluster, member, le) (rate(etcd_monitor_member_wal_fsync_duration_seconds_bucket[5m])))
-              or histogram_quantile(0.99, sum by (cluster, member) (rate(etcd_monitor_member_wal_fsync_duration_seconds[5m])))
-            ) unless on (cluster, member) (
-              max by (cluster, member) (rate(etcd_monitor_member_wal_fsync_duration_seconds_count[5m]))
-              or max by (cluster, member) (rate(etcd_monitor_member_proposals_committed[5m]))
-            ) < 0.1
-        - record: etcd_monitor:backend_commit_seconds:p99
-          expr: |-
-            (
-              histogram_quantile(0.99, sum by (cluster, member, le) (rate(etcd_monitor_member_backend_commit_duration_seconds_bucket[5m])))
-              or histogram_quantile(0.99, sum by (cluster, member) (rate(etcd_monitor_member_backend_commit_duration_seconds[5m])))
-            ) unless on (cluster, member) (
-              max by (cluster, member) (rate(etcd_monitor_member_backend_commit_duration_seconds_count[5m]))
-              or max by (cluster, member) (rate(etcd_monitor_member_proposals_committed[5m]))
-            ) < 0.1
-        # etcd's buckets double from 1 ms, and interpolation would turn syncs of 65 ms into 127 ms. So
-        # this is the highest of three lower bounds: the bottom of the percentile's bucket, the mean,
-        # and the bound that the exporter reports. The last two count only if they lie in that bucket.
+            histogram_quantile(0.99, sum by (cluster, member, le) (rate(etcd_monitor_member_wal_fsync_duration_seconds_bucket[5m]))) >= 0 or histogram_quantile(0.99, sum by (cluster, member) (rate(etcd_monitor_member_wal_fsync_duration_seconds[5m]))) >= 0
+        # etcd's buckets double from 1 ms, and interpolation would turn syncs of 65 ms into 127 ms. So this is the
+        # bottom of the percentile's bucket, or the exporter's lower bound if that lies in the bucket.
+        # An idle member has too few samples for a percentile. vmalert cannot count those of a native histogram,
+        # so the proposals that cause them are counted instead.
         - record: etcd_monitor:wal_fsync_seconds:p99_floor
           expr: |-
             max by (cluster, member) (
               0.001 * 2 ^ (ceil(log2(etcd_monitor:wal_fsync_seconds:p99 / 0.001)) - 1)
-              or label_replace(
-                sum by (cluster, member) (rate(etcd_monitor_member_wal_fsync_duration_seconds_sum[5m]))
-                / sum by (cluster, member) (rate(etcd_monitor_member_wal_fsync_duration_seconds_count[5m]))
-                <= on (cluster, member) etcd_monitor:wal_fsync_seconds:p99
-              , "source", "mean", "", "")
               or last_over_time(etcd_monitor_member_wal_fsync_p99_floor_seconds[3m])
               <= on (cluster, member) group_left () 0.001 * 2 ^ ceil(log2(etcd_monitor:wal_fsync_seconds:p99 / 0.001))
-            )
-        - record: etcd_monitor:backend_commit_seconds:p99_floor
-          expr: |-
-            max by (cluster, member) (
-              0.001 * 2 ^ (ceil(log2(etcd_monitor:backend_commit_seconds:p99 / 0.001)) - 1)
-              or label_replace(
-                sum by (cluster, member) (rate(etcd_monitor_member_backend_commit_duration_seconds_sum[5m]))
-                / sum by (cluster, member) (rate(etcd_monitor_member_backend_commit_duration_seconds_count[5m]))
-                <= on (cluster, member) etcd_monitor:backend_commit_seconds:p99
-              , "source", "mean", "", "")
-              or last_over_time(etcd_monitor_member_backend_commit_p99_floor_seconds[3m])
-              <= on (cluster, member) group_left () 0.001 * 2 ^ ceil(log2(etcd_monitor:backend_commit_seconds:p99 / 0.001))
-            )
+            ) unless on (cluster, member) (
+              max by (cluster, member) (rate(etcd_monitor_member_wal_fsync_duration_seconds_count[5m]))
+              or max by (cluster, member) (rate(etcd_monitor_member_proposals_committed[5m]))
+            ) < 0.1
         # A process that gets no CPU time measures slow syncs too, so the texts do not blame the disk.
         - alert: EtcdWALFsyncSlow
+          # Fires when the 99th percentile of WAL syncs reaches `wal_fsync_p99_seconds_warning`.
           expr: |-
             etcd_monitor:wal_fsync_seconds:p99_floor >= on (cluster) group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_warning"}
           for: 10m
@@ -1930,11 +1642,11 @@ spec:
             group by (cluster, member) (
               last_over_time(etcd_monitor:member_unseen[5m])
               or max_over_time(etcd_monitor_member_proposals_pending[5m]) > 0
-              or histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds_bucket[5m])) > 1
-              or histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds[5m])) > 1
+              or etcd_monitor:wal_fsync_seconds:p99 > 1
             )
         # Tested in rules/tests/exporter_disk.yml and exporter_all_unseen.yml.
         - alert: EtcdWALFsyncSlow
+          # Fires when the 99th percentile of WAL syncs reaches `wal_fsync_p99_seconds_critical` for four minutes, or while the probes are slow too.
           expr: |-
             # starts
             (
@@ -1947,7 +1659,7 @@ spec:
               0 * group by (cluster, member) (ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"})
               and on (cluster, member) etcd_monitor:wal_fsync_unseen
               # clears
-              unless on (cluster, member) etcd_monitor:wal_fsync_seconds:critical == 0
+              unless on (cluster, member) (etcd_monitor:wal_fsync_seconds:critical == 0 unless on (cluster) etcd_monitor:cluster_unseen)
             )
           for: 1m
           labels: {severity: critical, origin: exporter, kind: wal_fsync_slow, type: high_latency}
@@ -1963,6 +1675,7 @@ spec:
         # Three stalls in an hour, counted like the changes in EtcdLeaderFlapping. VictoriaMetrics
         # counts the first sample as a change, so causes that never occurred must be excluded.
         - alert: EtcdMemberStalling
+          # Fires when a member stalls three times in an hour.
           expr: |-
             max by (cluster, member) (sum without (cause) (
               last_over_time(etcd_monitor_member_stalls_total[1h]) - min_over_time(etcd_monitor_member_stalls_total[1h])
@@ -1984,8 +1697,9 @@ spec:
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
         # A defragmentation counts as one long commit.
         - alert: EtcdBackendCommitSlow
+          # Fires when the 99th percentile of commits reaches `backend_commit_p99_seconds`, without a recent defragmentation.
           expr: |-
-            etcd_monitor:backend_commit_seconds:p99_floor >= on (cluster) group_left () etcd_monitor:threshold{name="backend_commit_p99_seconds"} unless on (cluster, member) max by (cluster, member) (max_over_time(etcd_monitor_member_defrag_inflight[10m])) == 1
+            max by (cluster, member) (last_over_time(etcd_monitor_member_backend_commit_p99_floor_seconds[3m])) >= on (cluster) group_left () etcd_monitor:threshold{name="backend_commit_p99_seconds"} unless on (cluster, member) max_over_time(etcd_monitor_member_defrag_inflight[10m]) == 1
           for: 10m
           labels: {severity: warning, origin: exporter, kind: backend_commit_slow, type: high_latency}
           annotations:
@@ -1997,24 +1711,15 @@ spec:
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdBackendCommitSlow.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-        # Members probe their peers even without traffic. Half of the samples include setting up a
-        # connection, with DNS and TLS, so the lower quartile is the median of those that measure the
-        # network. Only the lower bound of its bucket is certain; buckets double from 0.1 ms. For a
-        # removed peer the quantile is NaN, which never reaches the limit.
-        # Members report a moving average, in which each probe (one every 4 s) weighs an eighth. Even a
-        # probe that hung for an hour fades from it within five minutes, and `for` is longer than that.
+        # Members probe their peers even without traffic. They report a moving average, in which each probe
+        # (one every 4 s) weighs an eighth. Even a probe that hung for an hour fades from it within five
+        # minutes, and `for` is longer than that.
         # keep_firing_for lasts until the fault has left the ranges of the alerts that this one mutes.
         # A read through a follower takes two round trips, so a raised latency limit allows for longer ones.
-        # The limit's series can end before the range is empty, and then 0 stands in for it.
         - alert: EtcdPeerRoundTripSlow
+          # Fires when three in four round trips to a peer exceed both 205 ms and half of `max_latency_ms`.
           expr: |-
-            0.0001 * 2 ^ (ceil(log2((
-              histogram_quantile(0.25, sum by (cluster, member, peer, le) (rate(etcd_monitor_member_peer_round_trip_duration_seconds_bucket[5m])))
-              or histogram_quantile(0.25, sum by (cluster, member, peer) (rate(etcd_monitor_member_peer_round_trip_duration_seconds[5m])))
-            ) / 0.0001)) - 1) >= 0.15 >= on (cluster) group_left () (
-              etcd_monitor:threshold{name="max_latency_seconds"} / 2 or on (cluster) 0 * group by (cluster)
-              (last_over_time(etcd_monitor_member_peer_round_trip_duration_seconds_bucket{le="+Inf"}[5m]) or last_over_time(etcd_monitor_member_peer_round_trip_duration_seconds[5m]))
-            )
+            max by (cluster, member, peer) (last_over_time(etcd_monitor_member_peer_round_trip_p25_floor_seconds[3m])) >= 0.15 >= on (cluster) group_left () etcd_monitor:threshold{name="max_latency_seconds"} / 2
           for: 6m
           keep_firing_for: 6m
           labels: {severity: warning, origin: exporter, kind: peer_round_trip_slow, type: high_latency}
@@ -2032,6 +1737,7 @@ spec:
         # The minimum within the window: a spike does not count, and a missed scrape
         # does not restart `for`.
         - alert: EtcdProposalsPending
+          # Fires when more than `max_pending_proposals` have been pending for three minutes.
           expr: |-
             max by (cluster, member) (min_over_time(etcd_monitor_member_proposals_pending[3m])) > on (cluster) group_left () etcd_monitor:threshold{name="max_pending_proposals"}
           for: 2m
@@ -2053,6 +1759,7 @@ spec:
         # Each election causes a burst of failures. In a rolling restart, these bursts could
         # together outlast `for`.
         - alert: EtcdProposalsFailing
+          # Fires when more than five proposals fail in five minutes, with a quorum and a stable leader.
           expr: |-
             max by (cluster, member) (increase(etcd_monitor_member_proposals_failed_total[5m])) > 5.5
             and on (cluster) max by (cluster) (min_over_time(etcd_monitor_cluster_has_quorum[10m])) == 1
@@ -2078,6 +1785,7 @@ spec:
         # Both values come from one response of one process, so they are consistent.
         # At a backlog of 5000, etcd itself rejects proposals.
         - alert: EtcdApplyLag
+          # Fires when more than 1000 committed entries are not applied.
           expr: |-
             max by (cluster, member) (
               last_over_time(etcd_monitor_member_proposals_committed[3m]) - last_over_time(etcd_monitor_member_proposals_applied[3m])
@@ -2098,6 +1806,7 @@ spec:
         # waits for the leader. A read may wait for the one before it too, so where hardly any is faster
         # than 50 ms, distance alone can make all of them count.
         - alert: EtcdSlowApplies
+          # Fires when over six requests a minute take more than 100 ms, unless a raised `max_latency_ms` allows for the distance.
           expr: |-
             max by (cluster, member) (rate(etcd_monitor_member_slow_applies_total[5m])) > 0.1
             unless on (cluster, member) (
@@ -2124,69 +1833,29 @@ spec:
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdSlowApplies.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-    # Requests of real clients: unary calls of etcd's own services. Streams are left
-    # out, because any stream that a client closes early may end with an error
-    # code. Client errors (NotFound, FailedPrecondition, InvalidArgument) are not
-    # etcd's failures. etcd 3.5 and 3.6 may report a cancelled request as Unknown, which
-    # still counts because real timeouts may have that code too.
+    # Requests of real clients, and those of them that etcd failed to serve.
     - name: etcd-monitor-requests
       rules:
         - record: etcd_monitor:grpc_requests:rate5m
-          expr: |-
-            sum by (cluster) (max by (cluster, member, service, method, code) (
-              rate(etcd_monitor_member_grpc_requests_total{
-                service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream"
-              }[5m])
-              or label_replace(label_join(rate(etcd_monitor_member_grpc_requests_total{
-                exported_service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream"
-              }[5m]), "was", "", "service"), "service", "$1", "exported_service", "(.+)")
-            ))
+          expr: sum by (cluster) (max by (cluster, member) (rate(etcd_monitor_member_requests_total[5m])))
         - record: etcd_monitor:grpc_errors:rate5m
-          expr: |-
-            sum by (cluster) (max by (cluster, member, service, method, code) (
-              rate(etcd_monitor_member_grpc_requests_total{
-                service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream",
-                code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"
-              }[5m])
-              or label_replace(label_join(rate(etcd_monitor_member_grpc_requests_total{
-                exported_service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream",
-                code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"
-              }[5m]), "was", "", "service"), "service", "$1", "exported_service", "(.+)")
-            )) or on (cluster) etcd_monitor:grpc_requests:rate5m * 0
+          expr: sum by (cluster) (max by (cluster, member) (rate(etcd_monitor_member_request_errors_total[5m])))
         - record: etcd_monitor:grpc_errors:ratio5m
           expr: etcd_monitor:grpc_errors:rate5m / etcd_monitor:grpc_requests:rate5m
-        - record: etcd_monitor:grpc_errors:ratio30m
-          expr: sum_over_time(etcd_monitor:grpc_errors:rate5m[30m]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[30m])
-        - record: etcd_monitor:grpc_errors:ratio1h
-          expr: sum_over_time(etcd_monitor:grpc_errors:rate5m[1h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[1h])
-        - record: etcd_monitor:grpc_errors:ratio2h
-          expr: sum_over_time(etcd_monitor:grpc_errors:rate5m[2h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[2h])
-        - record: etcd_monitor:grpc_errors:ratio6h
-          expr: sum_over_time(etcd_monitor:grpc_errors:rate5m[6h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[6h])
-        - record: etcd_monitor:grpc_errors:ratio1d
-          expr: sum_over_time(etcd_monitor:grpc_errors:rate5m[1d]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[1d])
-        # The objective and the windows are those of EtcdLatencySLOBurn.
-        - record: etcd_monitor:grpc_errors:fast_burn
-          expr: |-
-            etcd_monitor:grpc_errors:ratio1h > 14.4 * 0.001 and on (cluster) etcd_monitor:grpc_errors:ratio5m > 14.4 * 0.001
         # Clusters with a member whose requests were counted in the last hour, and are not now, although it
         # is not down. They may be the ones that fail.
         - record: etcd_monitor:requests_unseen
           expr: |-
             group by (cluster) (
-              last_over_time(etcd_monitor_member_grpc_requests_total{code="OK"}[1h])
+              last_over_time(etcd_monitor_member_requests_total[1h])
               and on (cluster, member) (etcd_monitor_member_up or etcd_monitor_member_digest_error)
-              unless on (cluster, member) etcd_monitor_member_grpc_requests_total
+              unless on (cluster, member) etcd_monitor_member_requests_total
               unless on (cluster, member) max by (cluster, member) (etcd_monitor_member_up) == 0
             )
-        # Whether requests failed at half that rate or more in the last two minutes, 1 or 0. A member that
-        # has been restarted has no series for errors.
+        # Whether requests failed at half the rate that pages, or more, in the last two minutes, 1 or 0.
         - record: etcd_monitor:grpc_errors:ongoing
           expr: |-
-            sum by (cluster) (max by (cluster, member, method, code) (
-              rate(etcd_monitor_member_grpc_requests_total{method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream", code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"}[2m])
-              or 0 * rate(etcd_monitor_member_grpc_requests_total{code="OK"}[2m])
-            )) > bool on (cluster) 7.2 * 0.001 * etcd_monitor:grpc_requests:rate5m unless on (cluster) etcd_monitor:requests_unseen
+            sum by (cluster) (max by (cluster, member) (rate(etcd_monitor_member_request_errors_total[2m]))) > bool on (cluster) 7.2 * 0.001 * etcd_monitor:grpc_requests:rate5m unless on (cluster) etcd_monitor:requests_unseen
         # There are enough requests and enough history, and no outage page already reports that requests
         # are failing. With hardly any traffic, the ratio is noise. A single episode that ends before the
         # page fires is ignored.
@@ -2196,12 +1865,17 @@ spec:
               etcd_monitor:grpc_errors:ongoing == 0 and resets(etcd_monitor:grpc_errors:ongoing[1h]) == 1
               and on (cluster) ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="pending",severity="critical"} offset 2m
             )
+        # The objective and the windows are those of EtcdLatencySLOBurn.
         # Tested in rules/tests/exporter_requests.yml.
         - alert: EtcdGRPCErrorBudgetBurn
+          # Fires when over 1.44 % of the requests fail, over both one hour and five minutes.
           expr: |-
             # starts
             (
-              max by (cluster) (etcd_monitor:grpc_errors:fast_burn)
+              max by (cluster) (
+                sum_over_time(etcd_monitor:grpc_errors:rate5m[1h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[1h]) > 14.4 * 0.001
+                and etcd_monitor:grpc_errors:ratio5m > 14.4 * 0.001
+              )
               # The page needs conclusive requests to start, but not to continue.
               and on (cluster) (etcd_monitor:requests_conclusive or ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"})
             )
@@ -2210,7 +1884,7 @@ spec:
               0 * group by (cluster) (ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"})
               and on (cluster) (last_over_time(etcd_monitor:cluster_unseen[5m]) or last_over_time(etcd_monitor_member_digest_error[5m]))
               # clears
-              unless on (cluster) (etcd_monitor:grpc_errors:ratio5m <= 14.4 * 0.001 unless on (cluster) etcd_monitor:requests_unseen)
+              unless on (cluster) (etcd_monitor:grpc_errors:ratio5m <= 14.4 * 0.001 unless on (cluster) (etcd_monitor:requests_unseen or etcd_monitor:cluster_unseen))
             )
           for: 2m
           labels: {severity: critical, origin: exporter, kind: grpc_error_budget_burn, type: errors}
@@ -2232,6 +1906,7 @@ spec:
           expr: |-
             etcd_monitor:grpc_errors:ongoing and on (cluster) etcd_monitor:grpc_errors_high and on (cluster) etcd_monitor:threshold{name="max_error_ratio"} > 7.2 * 0.001
         - alert: EtcdGRPCErrorBudgetBurn
+          # Fires when more than `max_error_rate` of the requests fail over five minutes.
           expr: |-
             etcd_monitor:grpc_errors_high
             # A single episode ended before the alert was due.
@@ -2251,13 +1926,18 @@ spec:
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+    # Requests over hours.
+    - name: etcd-monitor-requests-trends
+      interval: 1m
+      rules:
         # 5 % of the error budget in six hours, or 10 % in a day.
         - record: etcd_monitor:grpc_errors:slow_burn
           expr: |-
-            (etcd_monitor:grpc_errors:ratio6h > 6 * 0.001 and on (cluster) etcd_monitor:grpc_errors:ratio30m > 6 * 0.001) or (etcd_monitor:grpc_errors:ratio1d > 3 * 0.001 and on (cluster) etcd_monitor:grpc_errors:ratio2h > 3 * 0.001)
+            sum_over_time(etcd_monitor:grpc_errors:rate5m[6h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[6h]) > 6 * 0.001 and sum_over_time(etcd_monitor:grpc_errors:rate5m[30m]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[30m]) > 6 * 0.001 or sum_over_time(etcd_monitor:grpc_errors:rate5m[1d]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[1d]) > 3 * 0.001 and sum_over_time(etcd_monitor:grpc_errors:rate5m[2h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[2h]) > 3 * 0.001
         # An outage that had its own alert stays in the long windows after its repair. It
         # counts only if the failures go on.
         - alert: EtcdGRPCErrorsSlowBurn
+          # Fires when over 0.6 % of the requests fail over six hours, or 0.3 % over a day, and still do.
           expr: |-
             etcd_monitor:grpc_errors:slow_burn and on (cluster) etcd_monitor:grpc_requests:rate5m > 1 and on (cluster) last_over_time(etcd_monitor:grpc_requests:rate5m[10m] offset 3h) unless on (cluster) (
               etcd_monitor:grpc_errors:ratio5m <= 3 * 0.001
@@ -2294,6 +1974,7 @@ spec:
         # one alert. In a nearly idle cluster, one or two slow writes in five minutes are not enough.
         # With native histograms, the number of proposals replaces the number of writes.
         - alert: EtcdWritesSlow
+          # Fires when over a tenth of a member's writes take more than a second.
           expr: |-
             max by (cluster) (
               etcd_monitor:writes_slow:ratio5m > 0.1
@@ -2316,10 +1997,12 @@ spec:
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
     # Resources that a member uses, and clients that use up too many.
     - name: etcd-monitor-resources
+      interval: 1m
       rules:
         - record: etcd_monitor:watchers
           expr: max by (cluster, member) (last_over_time(etcd_monitor_member_watchers[3m]))
         - alert: EtcdFileDescriptorsNearLimit
+          # Fires when a member uses over 80 % of its file descriptors.
           expr: |-
             max by (cluster, member) (
               last_over_time(etcd_monitor_member_open_fds[3m]) / last_over_time(etcd_monitor_member_max_fds[3m])
@@ -2337,6 +2020,7 @@ spec:
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
         # Silent unless --threshold.memory-bytes is set.
         - alert: EtcdMemoryHigh
+          # Fires when a member's resident memory exceeds `memory_bytes`.
           expr: |-
             max by (cluster, member) (last_over_time(etcd_monitor_member_resident_memory_bytes[3m])) > on (cluster) group_left () etcd_monitor:threshold{name="memory_bytes"}
           for: 10m
@@ -2353,6 +2037,7 @@ spec:
         # GOMAXPROCS is only an upper bound for a container's limit, so the text gives cores and no share.
         # Silent for builds of etcd that do not report it.
         - alert: EtcdCPUHigh
+          # Fires when a member uses over 90 % of its CPUs.
           expr: |-
             max by (cluster, member) (
               rate(etcd_monitor_member_cpu_seconds_total[5m]) > 0.9 * last_over_time(etcd_monitor_member_gomaxprocs[3m])
@@ -2369,6 +2054,7 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCPUHigh.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
         - alert: EtcdSlowWatchers
+          # Fires when a member has had slow watchers for ten minutes.
           expr: max by (cluster, member) (min_over_time(etcd_monitor_member_slow_watchers[10m])) > 0
           for: 5m
           labels: {severity: warning, origin: exporter, kind: slow_watchers, type: resource}
@@ -2386,6 +2072,7 @@ spec:
         # After a rolling restart, the same watchers are on fewer members, so their total must
         # have grown too.
         - alert: EtcdWatcherExplosion
+          # Fires when a member has more than `watchers`, and twice as many as a day ago.
           expr: |-
             etcd_monitor:watchers > on (cluster) group_left () etcd_monitor:threshold{name="watchers"} and on (cluster, member) etcd_monitor:watchers > on (cluster, member) 2 * last_over_time(etcd_monitor:watchers[10m] offset 1d) unless on (cluster) sum by (cluster) (etcd_monitor:watchers) < 1.1 * sum by (cluster) (last_over_time(etcd_monitor:watchers[10m] offset 1d))
           for: 15m
@@ -2424,6 +2111,7 @@ spec:
         # A slow leak stays near the limits for days, so the alert holds itself until the number
         # has settled. keep_firing_for bridges the restart of a member.
         - alert: EtcdWatcherLeak
+          # Fires when a member has more than `watchers`, and their total has grown for three days.
           expr: |-
             max by (cluster) (etcd_monitor:cluster_watchers) and on (cluster) (
               etcd_monitor:watchers > on (cluster) group_left () etcd_monitor:threshold{name="watchers"}
@@ -2445,6 +2133,7 @@ spec:
         # If etcd refuses to list the leases, those granted minus those revoked since a member
         # started are a lower bound.
         - alert: EtcdLeaseExplosion
+          # Fires when there are more than `leases`.
           expr: |-
             (
               max by (cluster) (last_over_time(etcd_monitor_cluster_leases[10m]))
@@ -2488,11 +2177,9 @@ spec:
           expr: |-
             max by (cluster, benchmark, benchmark_scenario, job, slo) (
               label_replace(etcd_monitor_benchmark_slo_met, "benchmark", "$1", "type", "(.*)")
-            ) == 0 and on (cluster, benchmark, benchmark_scenario, job) (
-              etcd_monitor:benchmark_job_age_seconds
-              < on (cluster, benchmark, benchmark_scenario, job) (etcd_monitor:benchmark_job_age_limit_seconds or etcd_monitor:benchmark_job_age_seconds * 0 + 86400)
-            )
+            ) == 0 and on (cluster, benchmark, benchmark_scenario, job) etcd_monitor:benchmark_job_age_seconds < (etcd_monitor:benchmark_job_age_limit_seconds or etcd_monitor:benchmark_job_age_seconds * 0 + 86400)
         - alert: EtcdBenchmarkSLOViolated
+          # Fires when a recent benchmark has missed an objective.
           expr: max by (cluster, benchmark, benchmark_scenario, slo) (etcd_monitor:benchmark_job_slo_missed)
           labels: {severity: warning, origin: exporter, kind: benchmark_slo_violated, type: benchmark}
           annotations:
@@ -2507,13 +2194,14 @@ spec:
         # Only for benchmarks that run at a known interval. A single failure, which comes one interval
         # after the last success, is tolerated. If no success is known, the first failure counts.
         - alert: EtcdBenchmarkFailing
+          # Fires when a scheduled benchmark has failed twice, or has never succeeded.
           expr: |-
             max by (cluster, benchmark, benchmark_scenario) (label_replace(
               (max by (cluster, type, benchmark_scenario, job) (etcd_monitor_benchmark_last_run_success) == 0)
-              unless on (cluster, type, benchmark_scenario, job) (
+              unless (
                 max by (cluster, type, benchmark_scenario, job) (etcd_monitor_benchmark_last_run_timestamp_seconds)
-                - on (cluster, type, benchmark_scenario, job) max by (cluster, type, benchmark_scenario, job) (etcd_monitor_benchmark_last_success_timestamp_seconds)
-                < on (cluster, type, benchmark_scenario, job) 1.5 * max by (cluster, type, benchmark_scenario, job) (etcd_monitor_benchmark_expected_interval_seconds)
+                - max by (cluster, type, benchmark_scenario, job) (etcd_monitor_benchmark_last_success_timestamp_seconds)
+                < 1.5 * max by (cluster, type, benchmark_scenario, job) (etcd_monitor_benchmark_expected_interval_seconds)
               ), "benchmark", "$1", "type", "(.*)"
             ) and on (cluster, benchmark, benchmark_scenario, job) etcd_monitor:benchmark_job_age_limit_seconds)
           for: 5m
@@ -2531,9 +2219,10 @@ spec:
         # Only for benchmarks that run at a known interval. This compares two clocks, which
         # matters only for runs minutes apart.
         - alert: EtcdBenchmarkStale
+          # Fires when a scheduled benchmark has not run for twice its interval.
           expr: |-
             max by (cluster, benchmark, benchmark_scenario) (
-              etcd_monitor:benchmark_job_age_seconds > on (cluster, benchmark, benchmark_scenario, job) etcd_monitor:benchmark_job_age_limit_seconds
+              etcd_monitor:benchmark_job_age_seconds > etcd_monitor:benchmark_job_age_limit_seconds
             )
           for: 5m
           labels: {severity: warning, origin: exporter, kind: benchmark_stale, type: benchmark}
@@ -2549,6 +2238,7 @@ spec:
         # From the Pushgateway's own metrics: it records when it last rejected a push. A job with
         # another name is recognised by the results that it has pushed before.
         - alert: EtcdBenchmarkPushFailing
+          # Fires when the Pushgateway has rejected the latest push.
           expr: |-
             max by (cluster, benchmark, benchmark_scenario) (
               label_replace(
@@ -2594,30 +2284,7 @@ spec:
         # job and instance, so a failed scrape alone does not show which of them is down.
         - record: etcd_monitor:exporter_lost
           expr: |-
-            group by (cluster, job, instance) (
-              # The scrape failed, and this target no longer reports the cluster.
-              (
-                (etcd_monitor:exporter_cluster and on (job, instance) up == 0)
-                unless on (cluster, job, instance) etcd_monitor_cluster_up
-              )
-              # No exporter is left, as when service discovery has dropped them all.
-              or (last_over_time(etcd_monitor_cluster_up[1d]) and on () absent(etcd_monitor_build_info))
-            )
-        # Clusters that are not monitored because their exporters are down or gone. If other exporters
-        # are left, the one that is gone counts for an hour, even if it has a successor. Pages about
-        # differing or lost data are held for that long.
-        - record: etcd_monitor:unobserved
-          expr: |-
-            group by (cluster) (
-              etcd_monitor:exporter_lost
-              # The exporter disappeared within the last hour.
-              or (
-                last_over_time(etcd_monitor_cluster_up[1h])
-                unless on (job, instance) etcd_monitor_build_info
-                unless on (cluster, job, instance) (etcd_monitor:probe_target unless on (cluster) etcd_monitor:exporter_missed)
-              )
-            )
-            unless on (cluster) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
+            group by (cluster, job, instance) (etcd_monitor:exporter_cluster and on (job, instance) up == 0) unless on (cluster, job, instance) etcd_monitor_cluster_up
         # Exporters that have a successor: a new exporter of the same job has taken over one of their
         # clusters, under any name. That is what a configuration change looks like in Kubernetes.
         - record: etcd_monitor:exporter_superseded
@@ -2626,10 +2293,10 @@ spec:
               group by (cluster, job, instance) (
                 (
                   # A new exporter reports the same cluster name.
-                  (last_over_time(etcd_monitor:exporter_cluster[10m]) or etcd_monitor:exporter_missed)
+                  (last_over_time(etcd_monitor:exporter_cluster[10m]) or etcd_monitor:exporter_missed offset 1ms)
                   and on (cluster, job) (
                     etcd_monitor_cluster_up
-                    unless on (cluster, job, instance) (last_over_time(etcd_monitor:exporter_cluster[5m] offset 10m) or etcd_monitor:exporter_missed)
+                    unless on (cluster, job, instance) (last_over_time(etcd_monitor:exporter_cluster[5m] offset 10m) or etcd_monitor:exporter_missed offset 1ms)
                   )
                 ) or (
                   # A new exporter reports the same cluster ID.
@@ -2678,10 +2345,8 @@ spec:
                 )
                 # It no longer counts once it is back in every site.
                 unless on (job, instance) (
-                  etcd_monitor_build_info unless on (job, instance) (
-                    group by (job, instance) (last_over_time(etcd_monitor_build_info[1d]))
-                    unless group by (job, instance) (etcd_monitor_build_info)
-                  )
+                  etcd_monitor_build_info
+                  unless on (job, instance) (group by (job, instance) (etcd_monitor:exporter_seen) unless group by (job, instance) (etcd_monitor_build_info))
                 )
               )
             )
@@ -2689,12 +2354,14 @@ spec:
             unless on (cluster, job, instance) (
               (last_over_time(etcd_monitor:exporter_cluster[5m]) or etcd_monitor:exporter_lost or etcd_monitor:exporter_missed)
               and on (cluster) etcd_monitor_cluster_up
-              unless on (cluster, job, instance) (etcd_monitor:exporter_without_peer unless on (cluster, job, instance) etcd_monitor_cluster_up)
+              unless on (cluster, job, instance) (
+                etcd_monitor:identity == 1 unless on (cluster, subject) (etcd_monitor:identity and on (cluster, job, instance) etcd_monitor_cluster_up)
+              )
             )
-        # Clusters whose quorum was confirmed in the last day, which proves that the login once
-        # worked.
-        - record: etcd_monitor:quorum_seen
-          expr: group by (cluster) (max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1)
+        # Clusters that the dashboards list although no exporter reports them.
+        - record: etcd_monitor:unobserved
+          expr: |-
+            group by (cluster) (etcd_monitor:exporter_missed) unless on (cluster) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
         # Clusters that a running exporter, or its successor, has just stopped monitoring. The native
         # rules use this to end their pages too. It lasts only a quarter of an hour, because the
         # cluster may still be running. A /probe target waits a minute, in case its exporter vanishes too.
@@ -2706,26 +2373,6 @@ spec:
                 etcd_monitor_build_info or last_over_time(etcd_monitor:exporter_superseded[15m]) or etcd_monitor:probe_target < time() - 60
               )
             ) unless on (cluster) (etcd_monitor:exporter_cluster or etcd_monitor:exporter_missed)
-        # Clusters for which no exporter confirms a quorum, so that their other faults cannot be measured.
-        # One lost scrape does not count, because it would restart keep_firing_for. Nor does an exporter
-        # that could never log in, as long as members respond: its pages would never end.
-        - record: etcd_monitor:cluster_unseen
-          expr: |-
-            group by (cluster) (
-              # Its exporters are down or gone.
-              (etcd_monitor:exporter_missed unless on (cluster) (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])))
-              # It is unreachable, or has lost its quorum.
-              or etcd_monitor_cluster_up == 0
-              or etcd_monitor_cluster_has_quorum == 0
-              or etcd_monitor_cluster_quorum_unknown{reason=~"no_answer|tls"} == 1
-              or (
-                # Other reasons count only if the login once worked.
-                etcd_monitor_cluster_quorum_unknown == 1
-                and on (cluster) (etcd_monitor:quorum_seen or ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"})
-              )
-            )
-            unless on (cluster) etcd_monitor_cluster_has_quorum == 1
-            or group by (cluster) (etcd_monitor:namesake_unseen or etcd_monitor:namesake_has_quorum == 0)
         # Members that cannot be measured. If a whole cluster cannot, its members may have no series,
         # so their names come from their pages.
         - record: etcd_monitor:member_unseen
@@ -2736,11 +2383,8 @@ spec:
               or etcd_monitor_member_partition_suspected == 1
               or etcd_monitor_member_digest_error{reason!="wrong_member"} == 1
               # It has a page, and its cluster cannot be measured.
-              or (
-                ALERTS{alertname=~"EtcdMemberDataDiffers|EtcdDatabaseNearQuota|EtcdDatabaseFillingUp|EtcdWALFsyncSlow",severity="critical"}
-                and on (cluster) etcd_monitor:cluster_unseen
-              )
-              or (ALERTS{alertname="EtcdMemberDataDiffers"} and on (cluster) etcd_monitor:unobserved)
+              or ALERTS{alertname=~"EtcdMemberDataDiffers|EtcdDatabaseFillingUp|EtcdWALFsyncSlow",severity="critical"}
+              and on (cluster) (etcd_monitor:cluster_unseen or etcd_monitor_cluster_has_quorum == 0 and on (cluster) ALERTS{alertname="EtcdQuorumLost"})
             )
         # Exporters whose clusters have kept labels (prometheus.keep_labels) that the target lacks, with
         # one series for each set of them. Alerts about an exporter take their labels from here, so that
@@ -2751,29 +2395,20 @@ spec:
               group by (job, instance) (last_over_time(etcd_monitor_cluster_up[3m]))
               unless group by (job, instance) (last_over_time(etcd_monitor_build_info[3m]))
             )
-        # Exporters that are down while others still monitor each of their clusters,
-        # for example when one of three control-plane nodes is down. No fault can go
-        # unnoticed, so nobody needs to be paged.
-        - record: etcd_monitor:exporter_replaced
-          expr: |-
-            group by (job, instance) (etcd_monitor:exporter_lost and on (job, instance) up == 0)
-            unless on (job, instance) (etcd_monitor:exporter_cluster unless on (cluster) etcd_monitor_cluster_up)
-            unless on (job, instance) etcd_monitor:exporter_missed
-            # A /probe target gives way to its exporter.
-            unless on (job, instance) (etcd_monitor:probe_target and on (cluster) (etcd_monitor:exporter_lost unless etcd_monitor:probe_target))
         # One alert for each exporter, however many clusters it has and whatever its job is called.
         # keep_firing_for lasts until an exporter that is back has paged for the faults it finds. The
         # alert has no `cluster` label: in the queries of its annotations, the matcher on `cluster` only
         # marks where a site's kept labels are added. The page is held while no exporter is left at all.
         # Tested in rules/tests/exporter_monitoring.yml and exporter_monitoring_outage.yml.
         - alert: EtcdMonitorDown
+          # Fires when a cluster has lost its last exporter without a successor, or there is no exporter at all.
           expr: |-
             # starts
             # A cluster has lost its last exporter.
             group by (job, instance) (etcd_monitor:exporter_missed)
             or on (job, instance) group by (job, instance) (
               # An exporter is down, and its clusters are unknown.
-              (up == 0 and on (job, instance) last_over_time(etcd_monitor_build_info[1d]))
+              (up == 0 and on (job, instance) etcd_monitor:exporter_seen)
               unless on (job, instance) etcd_monitor:exporter_cluster
             )
             or on (job, instance) group by (job, instance) (
@@ -2802,8 +2437,17 @@ spec:
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
             dashboard_url: /d/etcd-monitor-cluster
+        # Exporters that are down while others still monitor each of their clusters,
+        # for example when one of three control-plane nodes is down. No fault can go
+        # unnoticed, so nobody needs to be paged.
         - alert: EtcdMonitorDown
-          expr: etcd_monitor:exporter_replaced
+          # Fires when an exporter is down, but others of the same clusters respond.
+          expr: |-
+            group by (job, instance) (etcd_monitor:exporter_lost and on (job, instance) up == 0)
+            unless on (job, instance) (etcd_monitor:exporter_cluster unless on (cluster) etcd_monitor_cluster_up)
+            unless on (job, instance) etcd_monitor:exporter_missed
+            # A /probe target gives way to its exporter.
+            unless on (job, instance) (etcd_monitor:probe_target and on (cluster) (etcd_monitor:exporter_lost unless etcd_monitor:probe_target))
           for: 15m
           labels: {severity: warning, origin: exporter, kind: monitor_down, type: monitoring}
           annotations:
@@ -2815,9 +2459,31 @@ spec:
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
             dashboard_url: /d/etcd-monitor-cluster
+        # After a cluster is deliberately removed from the configuration, this resolves by itself
+        # within an hour. If an exporter is down, the alert has its job and instance, so that
+        # EtcdMonitorDown can mute the alert.
+        - alert: EtcdClusterNoLongerObserved
+          # Fires when a cluster that an exporter reported in the last hour is no longer reported.
+          expr: |-
+            (
+              group by (cluster, job, instance) (etcd_monitor:exporter_missed)
+              or on (cluster) group by (cluster) (last_over_time(etcd_monitor_cluster_up[1h]))
+            ) unless on (cluster) (etcd_monitor_cluster_up or etcd_monitor_cluster_quorum_unknown)
+          for: 10m
+          labels: {severity: warning, origin: exporter, kind: cluster_not_observed, type: monitoring}
+          annotations:
+            summary: 'etcd cluster {{ $labels.cluster }} is no longer monitored.'
+            description: |-
+              {{ $labels.cluster }} is no longer being monitored. It was removed from the configuration, or its exporter is gone. Alerts that need the exporter cannot fire for this cluster.
+            resolved: 'etcd cluster {{ $labels.cluster }} was not monitored.'
+            command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
+            runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterNoLongerObserved.md
+            dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
         # A target label `cluster` replaces ours unless Prometheus honours our labels. Then
-        # all clusters of the exporter are namesakes, and no alert can say which one has failed.
+        # all clusters of the exporter get the same name, and no alert can say which one has failed.
         - alert: EtcdMonitorLabelsReplaced
+          # Fires when a target label replaces the exporter's cluster label.
           expr: group by (cluster, job, instance) (last_over_time(etcd_monitor_cluster_up{exported_cluster!=""}[3m]))
           for: 10m
           labels: {severity: warning, origin: exporter, kind: labels_replaced, type: monitoring}
@@ -2832,6 +2498,7 @@ spec:
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
         # The old configuration stays in use until a restart, which then fails.
         - alert: EtcdMonitorConfigRejected
+          # Fires when the last reload has failed.
           expr: |-
             etcd_monitor:exporter_audience and on (job, instance) last_over_time(etcd_monitor_config_last_reload_successful[3m]) == 0 or on (job, instance) group by (job, instance) (last_over_time(etcd_monitor_config_last_reload_successful[3m]) == 0)
           for: 5m
@@ -2846,6 +2513,7 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorConfigRejected.md
             dashboard_url: /d/etcd-monitor-cluster
         - alert: EtcdMonitorScrapeErrors
+          # Fires when a collector fails.
           expr: min by (cluster, collector) (last_over_time(etcd_monitor_scrape_collector_success[3m])) == 0
           for: 5m
           keep_firing_for: 3m
@@ -2862,6 +2530,7 @@ spec:
         # Without this, an exporter that is not allowed to log in would say nothing
         # about the quorum. A cluster that does not respond at all has its own alert.
         - alert: EtcdMonitorScrapeErrors
+          # Fires when the quorum is unknown for another reason than silence.
           expr: |-
             max by (cluster, reason) (etcd_monitor_cluster_quorum_unknown{reason!="no_answer"} or last_over_time(etcd_monitor_cluster_quorum_unknown{reason!="no_answer"}[1m])) == 1 unless on (cluster) last_over_time(etcd_monitor_cluster_has_quorum[2m])
           for: 5m
@@ -2880,21 +2549,22 @@ spec:
         # an outage, for which nothing else would page.
         # Tested in rules/tests/exporter_all_unseen.yml.
         - alert: EtcdMonitorScrapeErrors
+          # Fires when no exporter of a responding cluster can check its quorum, although one could before.
           expr: |-
             # starts
-            (
-              # The quorum was confirmed before, but no exporter can check it now.
-              group by (cluster) (last_over_time(etcd_monitor_cluster_quorum_unknown{reason!~"no_answer|tls"}[5m]) == 1)
-              and on (cluster) etcd_monitor:quorum_seen
-              unless on (cluster) last_over_time(etcd_monitor_cluster_has_quorum[4m])
+            group by (cluster) (
+              last_over_time(etcd_monitor_cluster_quorum_unknown{reason!~"no_answer|tls"}[5m]) and on (cluster, job, instance) etcd_monitor:quorum_seen
+              unless ignoring (reason) last_over_time(etcd_monitor_cluster_has_quorum[4m])
+              # Another exporter of the cluster can check it.
+              unless on (cluster, job, instance) (etcd_monitor:identity == 1 and on (cluster, subject) (
+                etcd_monitor:identity and on (cluster, job, instance) last_over_time(etcd_monitor_cluster_has_quorum[4m])
+                unless on (cluster, job, instance) etcd_monitor_cluster_quorum_unknown{exported_cluster!=""}
+              ))
             )
-            or group by (cluster) (min_over_time(etcd_monitor:namesake_quorum_unknown[3m]) == 1 and etcd_monitor:namesake_quorum_unknown offset 3m)
             or (
               # holds
               group by (cluster) (ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"})
               and on (cluster) etcd_monitor:cluster_unseen
-              # clears
-              unless on (cluster) (etcd_monitor_cluster_has_quorum unless on (cluster) etcd_monitor:namesake_unseen)
             )
           for: 3m
           keep_firing_for: 3m
@@ -2912,6 +2582,7 @@ spec:
         # that is down do not matter. Behind a load balancer a different member may
         # respond, which is not an error.
         - alert: EtcdMonitorScrapeErrors
+          # Fires when a responding member's own metrics cannot be read.
           expr: |-
             max by (cluster, member, reason) (etcd_monitor_member_digest_error{reason!="wrong_member"} or last_over_time(etcd_monitor_member_digest_error{reason!="wrong_member"}[1m])) == 1 unless on (cluster, member) max by (cluster, member) (last_over_time(etcd_monitor_member_up[2m])) == 0
           for: 5m
@@ -2957,6 +2628,7 @@ spec:
         # The stored history, which survives a restart of the exporter. These series exist
         # only if it is written to a database.
         - alert: EtcdMonitorStorageFailing
+          # Fires when writes to the history fail.
           expr: |-
             etcd_monitor:exporter_audience and on (job, instance) last_over_time(etcd_monitor_storage_up[3m]) == 0 or on (job, instance) group by (job, instance) (last_over_time(etcd_monitor_storage_up[3m]) == 0)
           for: 10m
@@ -2972,6 +2644,7 @@ spec:
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorStorageFailing.md
             dashboard_url: /d/etcd-monitor-cluster
         - alert: EtcdMonitorStorageDropping
+          # Fires when rows of history were dropped in the last 15 minutes.
           expr: |-
             0 * etcd_monitor:exporter_audience and on (job, instance) increase(etcd_monitor_storage_dropped_rows_total[15m]) > 0 or on (job, instance) sum by (job, instance) (max by (job, instance, kind) (increase(etcd_monitor_storage_dropped_rows_total[15m]))) > 0
           labels: {severity: warning, origin: exporter, kind: storage_dropping, type: monitoring}
@@ -2986,6 +2659,7 @@ spec:
             dashboard_url: /d/etcd-monitor-cluster
         # 512 MiB last for a day or more, even with a hundred clusters.
         - alert: EtcdMonitorStorageNearlyFull
+          # Fires when less than 512 MiB is free on the history's disk.
           expr: |-
             0 * etcd_monitor:exporter_audience and on (job, instance) last_over_time(etcd_monitor_storage_free_bytes[3m]) < 536870912 or on (job, instance) min by (job, instance) (last_over_time(etcd_monitor_storage_free_bytes[3m])) < 536870912
           for: 10m
@@ -3003,6 +2677,7 @@ spec:
         # A remediation policy whose conditions are met, and which nothing is blocking.
         # These series exist only if remediation is enabled.
         - alert: EtcdRemedyProposed
+          # Fires when a policy proposes a remedy.
           expr: max by (cluster, policy) (etcd_monitor_remedy_proposed or last_over_time(etcd_monitor_remedy_proposed[1m])) == 1
           for: 5m
           keep_firing_for: 3m
@@ -3018,6 +2693,7 @@ spec:
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
         # The policy tries again after a pause, but not for ever.
         - alert: EtcdRemedyFailed
+          # Fires when a policy's last remedy has failed.
           expr: max by (cluster, policy) (etcd_monitor_remedy_failed) == 1
           keep_firing_for: 5m
           labels: {severity: warning, origin: exporter, kind: remedy_failed, type: monitoring}
@@ -3032,6 +2708,7 @@ spec:
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
         # The exporter has waited for 15 minutes already.
         - alert: EtcdLockLeftBehind
+          # Fires when an operation has held the lock for 15 minutes.
           expr: max by (cluster) (etcd_monitor_operation_lock_left_behind) == 1
           keep_firing_for: 3m
           labels: {severity: warning, origin: exporter, kind: lock_left_behind, type: monitoring}
@@ -3082,10 +2759,6 @@ spec:
                 unless on (cluster, job, instance) etcd_monitor_member_revision
               , "missing", "etcd_monitor_member_revision", "", "")
               or label_replace(
-                etcd_monitor_scrape_collector_success{collector="thresholds"} == 1
-                unless on (cluster, job, instance) etcd_monitor_threshold{name="max_latency_seconds"}
-              , "missing", "etcd_monitor_threshold", "", "")
-              or label_replace(
                 etcd_monitor_scrape_collector_success{collector="probes"} == 1
                 unless on (cluster, job, instance) (
                   etcd_monitor_probe_duration_seconds_bucket{le="+Inf"}
@@ -3101,13 +2774,29 @@ spec:
                   or etcd_monitor_cluster_blind_spot{subject="member_metrics"}
                 )
               , "missing", "etcd_monitor_member_wal_fsync_duration_seconds_bucket", "", "")
-            ) and on (cluster, job, instance) (etcd_monitor_cluster_up offset 5m or etcd_monitor_scrape_duration_seconds offset 5m) unless on (cluster, job, instance) (
+            )
+            and on (cluster, job, instance) (etcd_monitor_cluster_up offset 5m or etcd_monitor_scrape_duration_seconds offset 5m)
+            unless on (cluster, job, instance) (
               etcd_monitor_cluster_up == 0 or etcd_monitor_cluster_has_quorum == 0 or etcd_monitor_cluster_quorum_unknown == 1
               or max by (cluster, job, instance) (etcd_monitor_member_up) == 0
               or etcd_monitor_cluster_blind_spot{subject=~"members|status|read"}
             )
+            or group by (cluster, job, instance, missing) (
+              # Pages need the limits, so these are missed even if their collector is disabled.
+              label_replace(
+                etcd_monitor_cluster_up unless on (cluster, job, instance) etcd_monitor_threshold{name="max_latency_seconds"}
+              , "missing", "etcd_monitor_threshold", "", "")
+              # An exporter or a filter that is older than the rules lacks these. They are missed in an outage too.
+              or label_replace(etcd_monitor_member_up unless etcd_monitor_member_down, "missing", "etcd_monitor_member_down", "", "")
+              or label_replace(etcd_monitor_probes_answered_total unless etcd_monitor_probes_slow_total, "missing", "etcd_monitor_probes_slow_total", "", "")
+              or label_replace(
+                etcd_monitor_member_grpc_requests_total{method="Range",code="OK"}
+                unless on (cluster, job, instance) (etcd_monitor_member_requests_total and etcd_monitor_member_request_errors_total)
+              , "missing", "etcd_monitor_member_requests_total", "", "")
+            )
         # The range bridges failed scrapes.
         - alert: EtcdMetricsMissing
+          # Fires when Prometheus lacks a metric that alerts need.
           expr: |-
             group by (cluster, missing) (last_over_time(etcd_monitor:metrics_missing[5m]))
           for: 15m
@@ -3115,20 +2804,12 @@ spec:
           annotations:
             summary: 'Some alerts for etcd cluster {{ $labels.cluster }} cannot fire, because metrics are missing.'
             description: |-
-              Prometheus has no {{ $labels.missing }} for {{ $labels.cluster }}, although its collector is enabled. A filter is probably dropping it and related metrics.
+              Prometheus has no {{ $labels.missing }} for {{ $labels.cluster }}. A filter may be dropping it and related metrics, {{ if eq $labels.missing "etcd_monitor_threshold" }}or the thresholds collector is disabled{{ else }}or the exporter is older than the rules{{ end }}.
             resolved: 'The alerts for etcd cluster {{ $labels.cluster }} were missing the {{ $labels.missing }} metric.'
             command: etcd-monitor check prometheus http://localhost:9090
             run_on: the Prometheus host
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMetricsMissing.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
-        # Whether an alarm still has a series, 1 or 0, while a member responds. An alarm that names no
-        # current member loses its series when it is disarmed. The PrometheusRule that contains
-        # EtcdAlarmActive has no room for this rule.
-        - record: etcd_monitor:alarm_listed
-          expr: |-
-            group by (cluster, member, alarm) (etcd_monitor_member_alarm_active) or 0 * group by (cluster, member, alarm) (
-              last_over_time(etcd_monitor_member_alarm_active[1h]) and on (cluster) etcd_monitor_member_alarm_active
-            )
         # With one scrape of /probe for each cluster, an exporter and its clusters are separate targets,
         # and no label connects them. These are the clusters' targets, until an hour after their removal.
         # The value is the time when they last responded.
@@ -3148,6 +2829,7 @@ spec:
         # by the name, or by other /probe targets that have responded.
         # EtcdMonitorDown covers exporters and /probe targets that were up before, and the case that there is none at all.
         - alert: EtcdMonitorNeverUp
+          # Fires when an exporter's target fails, and has never responded.
           expr: |-
             max by (job, instance) (
               up{job=~".*etcd-monitor([^a-z].*)?", job!~".*etcd-monitor-(operator|benchmark).*", via!="proxy"}
@@ -3166,6 +2848,7 @@ spec:
             dashboard_url: /d/etcd-monitor-cluster
         # A round includes a linearizable read, so a raised latency limit allows for longer rounds.
         - alert: EtcdMonitorScrapeSlow
+          # Fires when each round in five minutes takes over a second, and over 1.5 times `max_latency_ms`.
           expr: |-
             max by (cluster) (min_over_time(etcd_monitor_scrape_duration_seconds[5m])) > 1 unless max by (cluster) (min_over_time(etcd_monitor_scrape_duration_seconds[5m])) <= on (cluster) 1.5 * etcd_monitor:threshold{name="max_latency_seconds"}
           for: 15m
@@ -3201,6 +2884,7 @@ spec:
         # this one does not start, but it does continue if it is already firing.
         # `make generate` copies the codes from the catalogue of checks.
         - alert: EtcdFindingPersists
+          # Fires when a check reports a warning that no other alert covers.
           expr: |-
             group by (cluster, code, member) (last_over_time(etcd_monitor_cluster_finding{
               severity="warning",
@@ -3270,6 +2954,7 @@ spec:
         # warning, even if the warning is muted again. Like group_wait, `for` gives the alert about a
         # cause time to fire first.
         - alert: EtcdWarningReturned
+          # Fires when a warning fires again after it ended while it was muted.
           expr: |-
             group by (cluster, name, member, instance, endpoint, file, subject) (
               etcd_monitor:warning_firing == 1 and last_over_time(etcd_monitor:warning_ended_muted[12h]) == 1

@@ -114,6 +114,8 @@ func isProcessMetric(input string) bool {
 // maps the alert's title to a query for the series that the alert needs.
 // TestSoakInoperativeAlertsMatchPromtool detects missing entries.
 var implicitInputs = map[string]string{
+	// One record has all limits, so it exists even if this one is not set.
+	"EtcdMemoryHigh (warning)": memoryLimitSelector,
 	// This alert counts the leaders among a member and its peers, so without peer series the count never exceeds one.
 	"EtcdServerMultipleLeaders (critical)": "etcd_network_peer_round_trip_time_seconds_count or " +
 		"etcd_network_peer_round_trip_time_seconds",

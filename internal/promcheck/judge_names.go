@@ -133,6 +133,7 @@ func (j *judgement) judgeLoneExporters(c *scrapedCluster) {
 		Text: "Several exporters watch the same unnamed cluster. Each of them stands alone, " +
 			"so one that cannot reach the cluster pages even while the others see that it is healthy.",
 		Advice: "Give the cluster the same name in each exporter, with `etcd.name`. " +
+			"If these are different clusters from one template, give each a name of its own. " +
 			"If it has one, upgrade the exporters, and let your metric filter pass " + clusterIdentity + ".",
 	}, fmt.Sprintf("%s: %d exporters", c.identity, len(alone)))
 }

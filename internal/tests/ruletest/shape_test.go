@@ -359,7 +359,7 @@ func TestExporterRulesUseOnlyExistingMetrics(t *testing.T) {
 		known[m[1]] = true
 	}
 	all := rulesOf(t, exporterRules)
-	used := map[string]bool{availabilityRecord: true, "etcd_monitor:unobserved": true} // by the dashboards
+	used := map[string]bool{availabilityRecord: true} // by the dashboards
 	for _, r := range all {
 		if r.Record != "" {
 			known[r.Record] = true

@@ -98,7 +98,9 @@ groups:
         expr: |-
           etcd_monitor:volume_avail_bytes < on («cluster:»«keep:, LABEL») group_left () max by («cluster:»«keep:, LABEL») (
             last_over_time(etcd_monitor_member_db_in_use_bytes[5m]) or last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[5m])
-          ) + 2 * 64e6
+          ) + 2 * 64e6 or etcd_monitor:volume_avail_bytes < on («cluster:»«keep:, LABEL») group_left () max by («cluster:»«keep:, LABEL») (
+            max_over_time(etcd_monitor_member_db_in_use_bytes[2h]) or max_over_time(etcd_mvcc_db_total_size_in_use_in_bytes[2h])
+          ) + 2 * 64e6 and on (instance, mountpoint) ALERTS{alertname="EtcdDataVolumeNoRoomToDefragment",alertstate="firing"} unless on («cluster:»«keep:, LABEL») (resets(etcd_monitor_member_db_size_bytes[10m]) > 0 or resets(etcd_mvcc_db_total_size_in_bytes[10m]) > 0)
         for: 15m
         labels: {severity: warning, origin: exporter, kind: data_volume_no_room_to_defragment, type: disk_usage}
         annotations:

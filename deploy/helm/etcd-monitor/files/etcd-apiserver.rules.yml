@@ -103,7 +103,6 @@ groups:
       - alert: EtcdAPIServerDatabaseNearQuota
         expr: |-
           # starts
-          # The file has almost reached the quota that is set in these rules.
           max by («cluster:», storage«keep:, LABEL») (label_replace(label_join(
             etcd_apiserver:db_size_bytes / on («cluster:», job«keep:, LABEL») group_left etcd_apiserver:quota_bytes > 0.95
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
@@ -144,7 +143,10 @@ groups:
               and etcd_apiserver:db_size_bytes >= 0.9 * max_over_time(etcd_apiserver:db_size_bytes[2h])
             ) > 0
             and etcd_apiserver:db_size_bytes / on («cluster:», job«keep:, LABEL») group_left etcd_apiserver:quota_bytes > 0.3
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")) or max by («cluster:», storage«keep:, LABEL») (label_replace(label_join(
+            0 < (etcd_apiserver:quota_bytes - on («cluster:», job«keep:, LABEL») group_right etcd_apiserver:db_size_bytes) / (deriv(etcd_apiserver:db_size_bytes[2h]) > 0) < 48 * 3600
+            and etcd_apiserver:db_size_bytes >= 0.9 * max_over_time(etcd_apiserver:db_size_bytes[2h])
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")) and on («cluster:», storage«keep:, LABEL») ALERTS{alertname="EtcdAPIServerDatabaseFillingUp",alertstate="firing"}
         for: 10m
         labels: {severity: warning, origin: apiserver, kind: apiserver_database_filling_up, type: disk_usage}
         annotations:
@@ -229,7 +231,6 @@ groups:
       - alert: EtcdAPIServerWritesFailing
         expr: |-
           # starts
-          # More than half of the writes are failing.
           max by («cluster:»«keep:, LABEL») (label_replace(label_join(
             etcd_apiserver:write_errors:ratio_rate5m > 0.5
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))

@@ -3,165 +3,68 @@ groups:
     rules:
       - record: etcd_monitor:threshold
         expr: |-
-          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="max_latency_seconds"}[3m])) or group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m])) * 0.1
-        labels: {name: max_latency_seconds}
-      - record: etcd_monitor:threshold
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="max_db_size_bytes"}[3m])) or group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m])) * 8589934592
-        labels: {name: max_db_size_bytes}
-      - record: etcd_monitor:threshold
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="min_available_nodes"}[3m])) or clamp_max(max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_voters[3m])), 2)
-        labels: {name: min_available_nodes}
-      - record: etcd_monitor:threshold
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="max_leader_changes_per_hour"}[3m])) or group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m])) * 3
-        labels: {name: max_leader_changes_per_hour}
-      - record: etcd_monitor:threshold
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="max_error_ratio"}[3m])) or group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m])) * 0.05
-        labels: {name: max_error_ratio}
-      - record: etcd_monitor:threshold
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="min_free_quota_ratio"}[3m])) or group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m])) * 0.1
-        labels: {name: min_free_quota_ratio}
-      - record: etcd_monitor:threshold
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="max_pending_proposals"}[3m])) or group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m])) * 100
-        labels: {name: max_pending_proposals}
-      - record: etcd_monitor:threshold
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="db_quota_ratio_warning"}[3m])) or group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m])) * 0.8
-        labels: {name: db_quota_ratio_warning}
-      - record: etcd_monitor:threshold
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="db_quota_ratio_critical"}[3m])) or group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m])) * 0.95
-        labels: {name: db_quota_ratio_critical}
-      - record: etcd_monitor:threshold
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="wal_fsync_p99_seconds_warning"}[3m])) or group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m])) * 0.1
-        labels: {name: wal_fsync_p99_seconds_warning}
-      - record: etcd_monitor:threshold
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="wal_fsync_p99_seconds_critical"}[3m])) or group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m])) * 0.5
-        labels: {name: wal_fsync_p99_seconds_critical}
-      - record: etcd_monitor:threshold
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="backend_commit_p99_seconds"}[3m])) or group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m])) * 0.25
-        labels: {name: backend_commit_p99_seconds}
-      - record: etcd_monitor:threshold
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="watchers"}[3m])) or group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m])) * 10000
-        labels: {name: watchers}
-      - record: etcd_monitor:threshold
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="leases"}[3m])) or group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m])) * 100000
-        labels: {name: leases}
-      - record: etcd_monitor:threshold
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="memory_bytes"}[3m]))
-        labels: {name: memory_bytes}
-      - record: etcd_monitor:threshold
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="certificate_warning_seconds"}[3m])) or group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m])) * 1209600
-        labels: {name: certificate_warning_seconds}
-      - record: etcd_monitor:threshold
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="certificate_critical_seconds"}[3m])) or group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m])) * 172800
-        labels: {name: certificate_critical_seconds}
-      - record: etcd_monitor:threshold
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="snapshot_max_age_seconds"}[3m])) or group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m])) * 93600
-        labels: {name: snapshot_max_age_seconds}
-      - record: etcd_monitor:threshold
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="keys_fall_ratio"}[3m])) or group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m])) * 0.1
-        labels: {name: keys_fall_ratio}
-      - record: etcd_monitor:threshold
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_threshold{name="keys_fall_min"}[3m])) or group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[3m])) * 100
-        labels: {name: keys_fall_min}
-  - name: etcd-monitor-namesakes
+          max by («cluster:», name«keep:, LABEL») (last_over_time(etcd_monitor_threshold[3m]))
+  - name: etcd-monitor-identity
     rules:
       - record: etcd_monitor:identity
         expr: |-
-          group by («cluster:», subject«keep:, LABEL») ((
-            etcd_monitor_cluster_identity
-            or ignoring (subject) (last_over_time(etcd_monitor_cluster_identity[5m]) and on (job, instance) up)
-          ) == 1)
-      - record: etcd_monitor:namesake
-        expr: |-
-          etcd_monitor:identity and on («cluster:»«keep:, LABEL») count by («cluster:»«keep:, LABEL») (etcd_monitor:identity) > 1
-      - record: etcd_monitor:namesake_has_quorum
-        expr: |-
-          max by («cluster:», subject«keep:, LABEL») (
-            (
-              2 + (
-                (
-                  min_over_time(etcd_monitor_cluster_has_quorum[2m])
-                  and resets(etcd_monitor_cluster_has_quorum[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_has_quorum[20m]) < 0.9
-                )
-                or etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])
-              )
-              or max_over_time(etcd_monitor_cluster_has_quorum[5m])
+          max by («cluster:», job, instance, subject«keep:, LABEL») (
+            last_over_time(etcd_monitor_cluster_identity[6m])
+            # An exporter that declares nothing stands alone.
+            or on («cluster:», job, instance«keep:, LABEL») label_join(last_over_time(etcd_monitor_cluster_up[6m]) ^ 0, "subject", " ", "job", "instance")
+            # A lost exporter keeps its subjects.
+            or etcd_monitor:identity and on (job, instance) ALERTS{alertname="EtcdMonitorDown",severity!="none"}
+            # After a restore, an exporter speaks for the old ID as long as another has it and confirms no quorum.
+            or 0 * etcd_monitor:identity and on («cluster:», subject«keep:, LABEL») (
+              etcd_monitor:identity == 1 unless on («cluster:», job, instance«keep:, LABEL») etcd_monitor_cluster_has_quorum == 1
             )
-            + ignoring (subject) group_right () 0 * (last_over_time(etcd_monitor_cluster_identity[5m]) or last_over_time(etcd_monitor_cluster_identity[1d]) == 0)
-          ) % 2
-          and on («cluster:», subject«keep:, LABEL») etcd_monitor:namesake
-      - record: etcd_monitor:namesake_up
-        expr: |-
-          max by («cluster:», subject«keep:, LABEL») (
-            (
-              2 + (
-                (
-                  min_over_time(etcd_monitor_cluster_up[3m])
-                  and resets(etcd_monitor_cluster_up[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_up[20m]) < 0.9
-                )
-                or etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])
-              )
-              or max_over_time(etcd_monitor_cluster_up[5m])
-            )
-            + ignoring (subject) group_right () 0 * (last_over_time(etcd_monitor_cluster_identity[5m]) or last_over_time(etcd_monitor_cluster_identity[1d]) == 0)
-          ) % 2
-          and on («cluster:», subject«keep:, LABEL») etcd_monitor:namesake
-      - record: etcd_monitor:namesake_accepts_connections
-        expr: |-
-          max by («cluster:», subject«keep:, LABEL») (
-            last_over_time(etcd_monitor_cluster_accepts_connections[150s])
-            + ignoring (subject) group_right () 0 * last_over_time(etcd_monitor_cluster_identity[5m])
-          ) and on («cluster:», subject«keep:, LABEL») etcd_monitor:namesake
-      - record: etcd_monitor:namesake_quorum_unknown
-        expr: |-
-          max by («cluster:», subject«keep:, LABEL») (
-            (
-              max without (reason) (
-                last_over_time(etcd_monitor_cluster_quorum_unknown{reason!~"no_answer|tls"}[2m])
-                or 0 * last_over_time(etcd_monitor_cluster_quorum_unknown[2m])
-              )
-              and max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1
-            )
-            + ignoring (subject) group_right () 0 * last_over_time(etcd_monitor_cluster_identity[5m])
-          ) and on («cluster:», subject«keep:, LABEL») etcd_monitor:namesake unless on («cluster:», subject«keep:, LABEL») (
-            last_over_time(etcd_monitor_cluster_identity[5m])
-            and ignoring (subject) (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m]))
           )
-      - record: etcd_monitor:exporter_without_peer
+  - name: etcd-monitor-yesterday
+    interval: 1m
+    rules:
+      - record: etcd_monitor:exporter_seen
         expr: |-
-          group by («cluster:», job, instance«keep:, LABEL») (last_over_time(etcd_monitor_cluster_identity[1d]) == 1) unless on («cluster:», job, instance«keep:, LABEL») (
-            last_over_time(etcd_monitor_cluster_identity[1d]) == 1
-            and on («cluster:», subject«keep:, LABEL») (last_over_time(etcd_monitor_cluster_identity[1d]) and on («cluster:», job, instance«keep:, LABEL») etcd_monitor_cluster_up)
-          ) unless on («cluster:»«keep:, LABEL») (etcd_monitor_cluster_up unless ignoring (subject) etcd_monitor_cluster_identity)
-      - record: etcd_monitor:namesake_unseen
+          group by (job, instance«keep:, LABEL») (last_over_time(etcd_monitor_build_info[1d]))
+      - record: etcd_monitor:quorum_seen
         expr: |-
-          group by («cluster:»«keep:, LABEL») (
-            etcd_monitor:namesake_up == 0 or etcd_monitor:namesake_quorum_unknown
-            or (
-              etcd_monitor:exporter_missed and on («cluster:»«keep:, LABEL») etcd_monitor_cluster_up
-              unless on («cluster:», job, instance«keep:, LABEL») (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
-            )
+          group by («cluster:», job, instance«keep:, LABEL») (
+            max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1
+            or etcd_monitor_cluster_quorum_unknown and on («cluster:»«keep:, LABEL») etcd_monitor:quorum_seen unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_has_quorum
           )
   - name: etcd-monitor-quorum
     rules:
+      - record: etcd_monitor:cluster_unseen
+        expr: |-
+          group by («cluster:», job, instance«keep:, LABEL») (
+            etcd_monitor:identity == 1
+            unless on («cluster:», subject«keep:, LABEL») (etcd_monitor:identity and on («cluster:», job, instance«keep:, LABEL») (
+              # One lost scrape does not count, because it would restart keep_firing_for.
+              etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])
+              # Nor does a login that has never worked, or the exporter's pages would never end.
+              or etcd_monitor_cluster_quorum_unknown{reason!~"no_answer|tls"} unless on («cluster:», job, instance«keep:, LABEL») etcd_monitor:quorum_seen
+            ))
+            # For /probe targets, only this alert says which clusters a lost exporter had.
+            or ALERTS{alertname="EtcdClusterNoLongerObserved",instance!=""}
+          )
+      - record: etcd_monitor:has_quorum
+        expr: |-
+          min by («cluster:», job, instance«keep:, LABEL») (
+            # If short outages keep recurring, the worst recent sample counts.
+            (
+              min_over_time(etcd_monitor_cluster_has_quorum[2m])
+              and resets(etcd_monitor_cluster_has_quorum[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_has_quorum[20m]) < 0.9
+            )
+            # Otherwise the latest sample counts, even after a lost scrape.
+            or etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])
+            # Older samples count if no exporter has a newer one. Otherwise, only bad news counts, and only from a target that still exists.
+            or on («cluster:»«keep:, LABEL») max_over_time(etcd_monitor_cluster_has_quorum[5m])
+            or max_over_time(etcd_monitor_cluster_has_quorum[5m]) == 0 and on (job, instance) up
+          )
+      - record: etcd_monitor:quorum_lost
+        expr: |-
+          etcd_monitor:has_quorum == 0 unless on («cluster:», job, instance«keep:, LABEL») (
+            etcd_monitor:identity == 1 and on («cluster:», subject«keep:, LABEL») (etcd_monitor:identity and on («cluster:», job, instance«keep:, LABEL») etcd_monitor:has_quorum == 1)
+          )
       - record: etcd_monitor:quorum_unsettled
         expr: |-
           group by («cluster:»«keep:, LABEL») (
@@ -172,30 +75,11 @@ groups:
       - alert: EtcdQuorumLost
         expr: |-
           # starts
-          (
-            (
-              max by («cluster:»«keep:, LABEL») (
-                # If short outages keep recurring, the worst recent sample counts.
-                (
-                  min_over_time(etcd_monitor_cluster_has_quorum[2m])
-                  and resets(etcd_monitor_cluster_has_quorum[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_has_quorum[20m]) < 0.9
-                )
-                # Otherwise the latest sample counts, even after a lost scrape.
-                or etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])
-                # If no exporter has one, as in a crash loop, the best recent sample counts.
-                or on («cluster:»«keep:, LABEL») max_over_time(etcd_monitor_cluster_has_quorum[5m])
-              ) == 0
-              or min by («cluster:»«keep:, LABEL») (etcd_monitor:namesake_has_quorum) == 0
-            )
-            # A single scrape may only have caught an election.
-            unless on («cluster:»«keep:, LABEL») etcd_monitor:quorum_unsettled
-          )
+          min by («cluster:»«keep:, LABEL») (etcd_monitor:quorum_lost) unless on («cluster:»«keep:, LABEL») etcd_monitor:quorum_unsettled
           or (
             # holds
             group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdQuorumLost",alertstate="firing"})
             and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen
-            # clears
-            unless on («cluster:»«keep:, LABEL») (etcd_monitor_cluster_has_quorum unless on («cluster:»«keep:, LABEL») etcd_monitor:namesake_unseen)
           )
         for: 1m
         keep_firing_for: 5m
@@ -203,34 +87,34 @@ groups:
         annotations:
           summary: 'etcd cluster {{ $labels.«cluster:» }} {{ if printf "resets(etcd_monitor_cluster_has_quorum{«cluster:»=%q«keep:,LABEL=%q»}[20m]) >= 4" $labels.«cluster:»«keep: $labels.LABEL» | query }}keeps losing{{ else }}has lost{{ end }} its quorum.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='quorum_lost'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='quorum_lost'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }}{{ .Labels.cause }} {{ end -}} {{ if $value }}{{ $labels.«cluster:» }} cannot be checked right now. The alert keeps firing until recovery is confirmed {{- else if printf "etcd_monitor_cluster_has_quorum{«cluster:»=%q«keep:,LABEL=%q»} == 0 and on («cluster:»«keep:, LABEL») etcd_monitor:namesake_has_quorum == 0" $labels.«cluster:»«keep: $labels.LABEL» | query }}Several clusters have this name. Writes are failing in the one that {{ range printf "topk(1, etcd_monitor_cluster_has_quorum{«cluster:»=%q«keep:,LABEL=%q»} == 0)" $labels.«cluster:»«keep: $labels.LABEL» | query }}{{ .Labels.instance }}{{ end }} monitors {{- else if printf "etcd_monitor_cluster_has_quorum{«cluster:»=%q«keep:,LABEL=%q»} == 1 unless on («cluster:»«keep:, LABEL») etcd_monitor:namesake_unseen" $labels.«cluster:»«keep: $labels.LABEL» | query }}The quorum is back for now, but writes to {{ $labels.«cluster:» }} fail in each outage {{- else }}Writes to {{ $labels.«cluster:» }} are failing{{ end }}. Do not remove members or use --force-new-cluster.
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='quorum_lost'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='quorum_lost'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }}{{ .Labels.cause }} {{ end -}} {{ if $value }}{{ $labels.«cluster:» }} cannot be checked right now. The alert keeps firing until recovery is confirmed {{- else if printf "etcd_monitor_cluster_has_quorum{«cluster:»=%q«keep:,LABEL=%q»} == 0 and on («cluster:»«keep:, LABEL») etcd_monitor:has_quorum == 1" $labels.«cluster:»«keep: $labels.LABEL» | query }}Several clusters may have this name. Writes are failing in the one that {{ range printf "topk(1, etcd_monitor:quorum_lost{«cluster:»=%q«keep:,LABEL=%q»})" $labels.«cluster:»«keep: $labels.LABEL» | query }}{{ .Labels.instance }}{{ end }} monitors {{- else if printf "etcd_monitor_cluster_has_quorum{«cluster:»=%q«keep:,LABEL=%q»} == 1 unless on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen" $labels.«cluster:»«keep: $labels.LABEL» | query }}The quorum is back for now, but writes to {{ $labels.«cluster:» }} fail in each outage {{- else }}Writes to {{ $labels.«cluster:» }} are failing{{ end }}. Do not remove members or use --force-new-cluster.
           resolved: 'etcd cluster {{ $labels.«cluster:» }} had lost its quorum.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdQuorumLost.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
-      - alert: EtcdClusterUnreachable
+      - record: etcd_monitor:reachable
         expr: |-
-          # starts
-          max by («cluster:»«keep:, LABEL») (
-            # If short outages keep recurring, the worst recent sample counts.
+          min by («cluster:», job, instance«keep:, LABEL») (
             (
               min_over_time(etcd_monitor_cluster_up[3m])
               and resets(etcd_monitor_cluster_up[20m]) >= 4 and avg_over_time(etcd_monitor_cluster_up[20m]) < 0.9
             )
-            # Otherwise the latest sample counts, even after a lost scrape.
             or etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])
-            # If no exporter has one, the best recent sample counts.
             or on («cluster:»«keep:, LABEL») max_over_time(etcd_monitor_cluster_up[5m])
-          ) == 0
-          or min by («cluster:»«keep:, LABEL») (etcd_monitor:namesake_up) == 0
+            or max_over_time(etcd_monitor_cluster_up[5m]) == 0 and on (job, instance) up
+          )
+      - alert: EtcdClusterUnreachable
+        expr: |-
+          # starts
+          min by («cluster:»«keep:, LABEL») (etcd_monitor:reachable == 0 unless on («cluster:», job, instance«keep:, LABEL») (
+            etcd_monitor:identity == 1 and on («cluster:», subject«keep:, LABEL») (etcd_monitor:identity and on («cluster:», job, instance«keep:, LABEL») etcd_monitor:reachable == 1)
+          ))
           or (
             # holds
             group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdClusterUnreachable",alertstate="firing"})
             and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen
-            # clears
-            unless on («cluster:»«keep:, LABEL») (etcd_monitor_cluster_has_quorum unless on («cluster:»«keep:, LABEL») etcd_monitor:namesake_unseen)
           )
         for: 2m
         keep_firing_for: 5m
@@ -238,44 +122,28 @@ groups:
         annotations:
           summary: '{{ if printf "resets(etcd_monitor_cluster_up{«cluster:»=%q«keep:,LABEL=%q»}[20m]) >= 4" $labels.«cluster:»«keep: $labels.LABEL» | query }}etcd cluster {{ $labels.«cluster:» }} keeps becoming unreachable{{ else }}No member of etcd cluster {{ $labels.«cluster:» }} is responding{{ end }}.'
           description: >-
-            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='cluster_unreachable'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='cluster_unreachable'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }}{{ .Labels.cause }} {{ end -}} {{ if $value }}{{ $labels.«cluster:» }} cannot be checked right now. The alert keeps firing until recovery is confirmed {{- else if printf "etcd_monitor_cluster_up{«cluster:»=%q«keep:,LABEL=%q»} == 0 and on («cluster:»«keep:, LABEL») etcd_monitor:namesake_up == 0" $labels.«cluster:»«keep: $labels.LABEL» | query }}Several clusters may have this name. etcd-monitor at {{ range printf "topk(1, etcd_monitor_cluster_up{«cluster:»=%q«keep:,LABEL=%q»} == 0)" $labels.«cluster:»«keep: $labels.LABEL» | query }}{{ .Labels.instance }}{{ end }} cannot reach its own {{- else if printf "etcd_monitor_cluster_up{«cluster:»=%q«keep:,LABEL=%q»} == 1" $labels.«cluster:»«keep: $labels.LABEL» | query }}{{ $labels.«cluster:» }} is responding for now, after repeated outages {{- else }}etcd-monitor cannot reach {{ $labels.«cluster:» }}{{ end }}. Clients may or may not be affected.
+            {{ range printf "topk(1, etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='cluster_unreachable'} or on () last_over_time(etcd_monitor_cluster_cause{«cluster:»=%q«keep:,LABEL=%q»,kind='cluster_unreachable'}[2m]))" $labels.«cluster:»«keep: $labels.LABEL» $labels.«cluster:»«keep: $labels.LABEL» | query }}{{ .Labels.cause }} {{ end -}} {{ if $value }}{{ $labels.«cluster:» }} cannot be checked right now. The alert keeps firing until recovery is confirmed {{- else if printf "etcd_monitor_cluster_up{«cluster:»=%q«keep:,LABEL=%q»} == 0 and on («cluster:»«keep:, LABEL») etcd_monitor:reachable == 1" $labels.«cluster:»«keep: $labels.LABEL» | query }}Several clusters may have this name. etcd-monitor at {{ range printf "topk(1, etcd_monitor_cluster_up{«cluster:»=%q«keep:,LABEL=%q»} == 0)" $labels.«cluster:»«keep: $labels.LABEL» | query }}{{ .Labels.instance }}{{ end }} cannot reach its own {{- else if printf "etcd_monitor_cluster_up{«cluster:»=%q«keep:,LABEL=%q»} == 1" $labels.«cluster:»«keep: $labels.LABEL» | query }}{{ $labels.«cluster:» }} is responding for now, after repeated outages {{- else }}etcd-monitor cannot reach {{ $labels.«cluster:» }}{{ end }}. Clients may or may not be affected.
           resolved: 'etcd cluster {{ $labels.«cluster:» }} was unreachable.'
           command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterUnreachable.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
-      - alert: EtcdClusterNoLongerObserved
+      - alert: EtcdNoFaultTolerance
         expr: |-
-          (
-            group by («cluster:», job, instance«keep:, LABEL») (etcd_monitor:exporter_missed)
-            or on («cluster:»«keep:, LABEL») group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[1h]))
-          ) unless on («cluster:»«keep:, LABEL») (etcd_monitor_cluster_up or etcd_monitor_cluster_quorum_unknown)
-        for: 10m
-        labels: {severity: warning, origin: exporter, kind: cluster_not_observed, type: monitoring}
-        annotations:
-          summary: 'etcd cluster {{ $labels.«cluster:» }} is no longer monitored.'
-          description: >-
-            {{ $labels.«cluster:» }} is no longer being monitored. It was removed from the configuration, or its exporter is gone. Alerts that need the exporter cannot fire for this cluster.
-          resolved: 'etcd cluster {{ $labels.«cluster:» }} was not monitored.'
-          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
-          run_on: the exporter's host, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterNoLongerObserved.md
-          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
-          status_url: /
-      - record: etcd_monitor:voters_scarce
-        expr: |-
-          (
+          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_voters_confirmed[3m]))
+          and on («cluster:»«keep:, LABEL») (
+            # Clusters of one or two members never tolerate a failure.
             max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_failure_tolerance[3m])) == 0
             and on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor_cluster_voters[3m]) >= 3
-          ) or (
-            max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_voters_up[3m]))
+            # An exporter that cannot reach the cluster exports the limit as configured, which may exceed the number of members.
+            or max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_voters_up[3m]))
             < on («cluster:»«keep:, LABEL») etcd_monitor:threshold{name="min_available_nodes"}
             < on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_voters[3m]))
           )
-      - alert: EtcdNoFaultTolerance
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_voters_confirmed[3m])) and on («cluster:»«keep:, LABEL») etcd_monitor:voters_scarce and on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor_cluster_has_quorum[3m]) == 1 unless on («cluster:»«keep:, LABEL») max_over_time(etcd_monitor_member_defrag_inflight[2m]) == 1 unless on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor_member_up[3m]) > min_over_time(etcd_monitor_member_up[3m])
+          and on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor_cluster_has_quorum[3m]) == 1
+          unless on («cluster:»«keep:, LABEL») max_over_time(etcd_monitor_member_defrag_inflight[2m]) == 1
+          unless on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor_member_up[3m]) > min_over_time(etcd_monitor_member_up[3m])
         for: 5m
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: no_fault_tolerance, type: cluster_health}
@@ -310,16 +178,7 @@ groups:
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdNetworkPartition
         expr: |-
-          (
-            # The member seems to be cut off, and no exporter sees a quorum.
-            max by («cluster:», member«keep:, LABEL») (etcd_monitor_member_partition_suspected or last_over_time(etcd_monitor_member_partition_suspected[1m])) == 1
-            and on («cluster:»«keep:, LABEL») (
-              max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) == 0
-              or etcd_monitor:namesake_has_quorum == 0
-            )
-          )
-          # A single scrape may only have caught an election.
-          unless on («cluster:»«keep:, LABEL») etcd_monitor:quorum_unsettled
+          max by («cluster:», member«keep:, LABEL») (etcd_monitor_member_partition_suspected or last_over_time(etcd_monitor_member_partition_suspected[1m])) == 1 and on («cluster:»«keep:, LABEL») etcd_monitor:quorum_lost unless on («cluster:»«keep:, LABEL») etcd_monitor:quorum_unsettled
         for: 1m
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: network_partition, type: network_partition}
@@ -336,15 +195,20 @@ groups:
       - alert: EtcdNewConnectionsFailing
         expr: |-
           # starts
-          # No voting member accepts new connections.
-          max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_accepts_connections[150s])) == 0
-          or min by («cluster:»«keep:, LABEL») (etcd_monitor:namesake_accepts_connections) == 0
+          min by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_accepts_connections[150s]) == 0 unless on («cluster:», job, instance«keep:, LABEL») (
+            etcd_monitor:identity == 1
+            and on («cluster:», subject«keep:, LABEL») (
+              etcd_monitor:identity
+              and on («cluster:», job, instance«keep:, LABEL») min by («cluster:», job, instance«keep:, LABEL») (last_over_time(etcd_monitor_cluster_accepts_connections[150s])) == 1
+            )
+          ))
           or (
             # holds
             group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdNewConnectionsFailing",alertstate="firing",severity="critical"})
-            and on («cluster:»«keep:, LABEL») (etcd_monitor:cluster_unseen or etcd_monitor_member_accepts_connections == 0)
-            # clears
-            unless on («cluster:»«keep:, LABEL») (etcd_monitor_cluster_accepts_connections unless on («cluster:»«keep:, LABEL») etcd_monitor:namesake_unseen)
+            and on («cluster:»«keep:, LABEL») (
+              etcd_monitor:cluster_unseen unless on («cluster:», job, instance«keep:, LABEL») etcd_monitor_cluster_accepts_connections
+              or (etcd_monitor_cluster_has_quorum == 0 or etcd_monitor_member_accepts_connections == 0) unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_accepts_connections
+            )
           )
         for: 3m
         keep_firing_for: 3m
@@ -379,11 +243,7 @@ groups:
     rules:
       - record: etcd_monitor:observed_seconds:2m
         expr: |-
-          group by («cluster:», subject, job, instance«keep:, LABEL») (
-            etcd_monitor_cluster_availability_seconds_total{status="available"}
-            or (etcd_monitor_cluster_identity or last_over_time(etcd_monitor_cluster_identity[1d]) == 0)
-            and on («cluster:», subject«keep:, LABEL») etcd_monitor:namesake
-          ) * on («cluster:», job, instance«keep:, LABEL») group_left () sum by («cluster:», job, instance«keep:, LABEL») (sum_over_time((
+          group by («cluster:», subject, job, instance«keep:, LABEL») (etcd_monitor:identity and on («cluster:», subject«keep:, LABEL») etcd_monitor:identity == 1) * on («cluster:», job, instance«keep:, LABEL») group_left () sum by («cluster:», job, instance«keep:, LABEL») (sum_over_time((
             irate(etcd_monitor_cluster_availability_seconds_total{status!="unobserved"}[5m]) and etcd_monitor_cluster_availability_seconds_total
           )[2m:5s])) * 5 > 0 and on («cluster:», job, instance«keep:, LABEL») irate(etcd_monitor_cluster_availability_seconds_total{status!="unobserved"}[5m]) > 0
       - record: etcd_monitor:available_seconds:2m
@@ -403,7 +263,7 @@ groups:
           )[2m:5s]) and on («cluster:», subject«keep:, LABEL») etcd_monitor:observed_seconds:2m
       - record: etcd_monitor:availability:ratio
         expr: |-
-          # Of namesakes, the worst counts.
+          # Of several clusters with one name, the worst counts.
           min by («cluster:»«keep:, LABEL») (
             # A confirmed quorum wins.
             etcd_monitor:best_availability:ratio == 1
@@ -419,10 +279,7 @@ groups:
     rules:
       - alert: EtcdNetworkPartition
         expr: |-
-          min by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) != on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) unless on («cluster:»«keep:, LABEL») etcd_monitor:namesake_has_quorum == 0 unless on («cluster:»«keep:, LABEL») (
-            time() - timestamp(etcd_monitor_cluster_has_quorum) >= 60 and etcd_monitor_cluster_has_quorum
-            unless etcd_monitor_cluster_has_quorum == last_over_time(etcd_monitor_cluster_has_quorum[5m] offset 2m)
-          )
+          min by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) != on («cluster:»«keep:, LABEL») max by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_has_quorum or last_over_time(etcd_monitor_cluster_has_quorum[1m])) unless on («cluster:»«keep:, LABEL») (etcd_monitor:quorum_lost or etcd_monitor:quorum_unsettled)
         for: 1m
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: exporters_disagree, type: network_partition}
@@ -446,7 +303,10 @@ groups:
           or (
             # holds
             group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdSplitBrain",alertstate="firing"})
-            and on («cluster:»«keep:, LABEL») (etcd_monitor:cluster_unseen or max by («cluster:», member«keep:, LABEL») (etcd_monitor_member_up) == 0)
+            and on («cluster:»«keep:, LABEL») (
+              etcd_monitor:cluster_unseen or etcd_monitor_cluster_has_quorum == 0 and on («cluster:»«keep:, LABEL») ALERTS{alertname="EtcdQuorumLost"}
+              or max by («cluster:», member«keep:, LABEL») (etcd_monitor_member_up) == 0
+            )
           )
         for: 30s
         keep_firing_for: 3m
@@ -470,10 +330,7 @@ groups:
           or (
             # holds
             0 * group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdClusterIDMismatch",alertstate="firing",severity="critical"})
-            and on («cluster:»«keep:, LABEL») (etcd_monitor:cluster_unseen or etcd_monitor:endpoint_unseen)
-            # clears
-            # The count of IDs is conclusive only if no endpoint is unseen.
-            unless on («cluster:»«keep:, LABEL») (etcd_monitor_cluster_ids unless on («cluster:»«keep:, LABEL») etcd_monitor:endpoint_unseen)
+            and on («cluster:»«keep:, LABEL») (etcd_monitor:endpoint_unseen or etcd_monitor:cluster_unseen unless on («cluster:», job, instance«keep:, LABEL») etcd_monitor_cluster_ids)
           )
         for: 2m
         keep_firing_for: 3m
@@ -533,19 +390,9 @@ groups:
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
   - name: etcd-monitor-members
     rules:
-      - record: etcd_monitor:member_never_reached
-        expr: |-
-          max by («cluster:», member«keep:, LABEL») (
-            label_replace(label_join(last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 0, "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")
-            unless on («cluster:», endpoint«keep:, LABEL»)
-            label_replace(label_join(last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 1, "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")
-          ) and on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor_member_advertised_reachable[3m]) == 1 unless on («cluster:», member«keep:, LABEL») last_over_time(etcd_monitor_member_up[2m])
       - alert: EtcdMemberDown
         expr: |-
-          (
-            max by («cluster:», member«keep:, LABEL») (etcd_monitor_member_up or last_over_time(etcd_monitor_member_up[1m]) unless etcd_monitor_member_configured == 0) == 0
-            unless on («cluster:», member«keep:, LABEL») max_over_time(etcd_monitor_member_defrag_inflight[2m]) == 1
-          ) or max by («cluster:», member«keep:, LABEL») (etcd_monitor:member_never_reached)
+          min by («cluster:», member«keep:, LABEL») (etcd_monitor_member_down or last_over_time(etcd_monitor_member_down[1m]) unless etcd_monitor_member_configured) == 1 unless on («cluster:», member«keep:, LABEL») max_over_time(etcd_monitor_member_defrag_inflight[2m]) == 1
         for: 3m
         keep_firing_for: 3m
         labels: {severity: warning, origin: exporter, kind: member_down, type: cluster_health}
@@ -709,6 +556,11 @@ groups:
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
   - name: etcd-monitor-alarms
     rules:
+      - record: etcd_monitor:alarm_listed
+        expr: |-
+          group by («cluster:», member, alarm«keep:, LABEL») (etcd_monitor_member_alarm_active) or 0 * group by («cluster:», member, alarm«keep:, LABEL») (
+            last_over_time(etcd_monitor_member_alarm_active[1h]) and on («cluster:»«keep:, LABEL») etcd_monitor_member_alarm_active
+          )
       - alert: EtcdAlarmActive
         expr: |-
           # starts
@@ -723,9 +575,10 @@ groups:
           or (
             # holds
             group by («cluster:», member, alarm«keep:, LABEL») (ALERTS{alertname="EtcdAlarmActive",alertstate="firing"})
-            and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen
-            # clears
-            unless on («cluster:»«keep:, LABEL») (etcd_monitor_member_alarm_active unless on («cluster:»«keep:, LABEL») etcd_monitor:namesake_unseen)
+            and on («cluster:»«keep:, LABEL») (
+              etcd_monitor:cluster_unseen unless on («cluster:», job, instance«keep:, LABEL») etcd_monitor_member_alarm_active
+              or ALERTS{alertname="EtcdQuorumLost"} unless on («cluster:»«keep:, LABEL») etcd_monitor_member_alarm_active
+            )
           )
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: alarm_active, type: system_alarm}
@@ -747,7 +600,10 @@ groups:
           or (
             # holds
             group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdDataInconsistent",alertstate="firing"})
-            and on («cluster:»«keep:, LABEL») (etcd_monitor:cluster_unseen or etcd_monitor:unobserved or max by («cluster:», member«keep:, LABEL») (etcd_monitor_member_up) == 0)
+            and on («cluster:»«keep:, LABEL») (
+              etcd_monitor:cluster_unseen or etcd_monitor_cluster_has_quorum == 0 and on («cluster:»«keep:, LABEL») ALERTS{alertname="EtcdQuorumLost"}
+              or max by («cluster:», member«keep:, LABEL») (etcd_monitor_member_up) == 0
+            )
           )
         keep_firing_for: 30m
         labels: {severity: critical, origin: exporter, kind: data_inconsistent, type: data_consistency}
@@ -779,7 +635,7 @@ groups:
           or (
             # holds
             group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdRevisionWentBack",alertstate="firing"})
-            and on («cluster:»«keep:, LABEL») (etcd_monitor:cluster_unseen or etcd_monitor:unobserved)
+            and on («cluster:»«keep:, LABEL») (etcd_monitor:cluster_unseen or etcd_monitor_cluster_has_quorum == 0 and on («cluster:»«keep:, LABEL») ALERTS{alertname="EtcdQuorumLost"})
           )
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: revision_went_back, type: data_consistency}
@@ -802,7 +658,7 @@ groups:
             group by («cluster:», member«keep:, LABEL») (ALERTS{alertname="EtcdMemberDataDiffers",alertstate="firing"})
             and on («cluster:», member«keep:, LABEL») etcd_monitor:member_unseen
             # clears
-            unless on («cluster:», member«keep:, LABEL») etcd_monitor_member_data_differs
+            unless on («cluster:», member«keep:, LABEL») (etcd_monitor_member_data_differs unless on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen)
           )
         keep_firing_for: 5m
         labels: {severity: critical, origin: exporter, kind: member_data_differs, type: data_consistency}
@@ -851,7 +707,9 @@ groups:
           max by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_member_compact_revision[3m]))
       - record: etcd_monitor:db_quota_ratio
         expr: |-
-          etcd_monitor:db_size_bytes / on («cluster:», member«keep:, LABEL») etcd_monitor:db_quota_bytes or on («cluster:», member«keep:, LABEL») (last_over_time(etcd_monitor:db_quota_ratio[15m]) and on («cluster:»«keep:, LABEL») etcd_monitor:unobserved)
+          max by («cluster:», member«keep:, LABEL») (
+            last_over_time(etcd_monitor_member_db_size_bytes[3m]) / max without (source) (last_over_time(etcd_monitor_member_db_quota_bytes[3m]))
+          )
       - alert: EtcdDatabaseNearQuota
         expr: |-
           etcd_monitor:db_quota_ratio and on («cluster:», member«keep:, LABEL») (
@@ -860,7 +718,7 @@ groups:
             )
             or ALERTS_FOR_STATE{alertname="EtcdDatabaseNearQuota",kind="database_near_quota",severity="warning"} + 11 * 60
             < on («cluster:»«keep:, LABEL») group_left () min by («cluster:»«keep:, LABEL») (ALERTS_FOR_STATE{alertname="EtcdAlarmActive",alarm="NOSPACE"})
-          ) and on («cluster:», member«keep:, LABEL») etcd_monitor:db_size_bytes
+          )
         for: 10m
         labels: {severity: warning, origin: exporter, kind: database_near_quota, type: disk_usage}
         annotations:
@@ -873,16 +731,11 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
-      - record: etcd_monitor:db_quota_ratio:critical
-        expr: |-
-          etcd_monitor:db_quota_ratio * on («cluster:», member«keep:, LABEL») (
-            etcd_monitor:db_quota_ratio > bool on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="db_quota_ratio_critical"}
-          )
       - alert: EtcdDatabaseNearQuota
         expr: |-
           # starts
           (
-            max by («cluster:», member«keep:, LABEL») (etcd_monitor:db_quota_ratio:critical) > 0
+            max by («cluster:», member«keep:, LABEL») (etcd_monitor:db_quota_ratio > on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="db_quota_ratio_critical"})
             # A NOSPACE alarm keeps this page from starting, but does not end it.
             unless on («cluster:»«keep:, LABEL») (
               ALERTS{alertname="EtcdAlarmActive",alarm="NOSPACE"}
@@ -892,9 +745,11 @@ groups:
           or (
             # holds
             0 * group by («cluster:», member«keep:, LABEL») (ALERTS{alertname="EtcdDatabaseNearQuota",alertstate="firing",severity="critical"})
-            and on («cluster:», member«keep:, LABEL») last_over_time(etcd_monitor:member_unseen[3m])
-            # clears
-            unless on («cluster:», member«keep:, LABEL») etcd_monitor:db_quota_ratio:critical == 0
+            and on («cluster:», member«keep:, LABEL») (
+              # The member is listed without a size, or its whole cluster is unseen.
+              last_over_time(etcd_monitor_member_configured[3m]) unless on («cluster:», member«keep:, LABEL») etcd_monitor:db_quota_ratio
+              or ALERTS{alertname="EtcdDatabaseNearQuota"} and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen
+            )
           )
         for: 5m
         labels: {severity: critical, origin: exporter, kind: database_near_quota, type: disk_usage}
@@ -937,9 +792,17 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseResourceLarge.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
+      - record: etcd_monitor:db_fragmented_bytes
+        expr: |-
+          (etcd_monitor:db_size_bytes - etcd_monitor:db_in_use_bytes > 209715200) > etcd_monitor:db_in_use_bytes
       - alert: EtcdDatabaseFragmented
         expr: |-
-          etcd_monitor:db_size_bytes - on («cluster:», member«keep:, LABEL») etcd_monitor:db_in_use_bytes > 209715200 and on («cluster:», member«keep:, LABEL») etcd_monitor:db_in_use_bytes / on («cluster:», member«keep:, LABEL») etcd_monitor:db_size_bytes < 0.5
+          max by («cluster:», member«keep:, LABEL») (
+            etcd_monitor:db_fragmented_bytes
+            or etcd_monitor:db_size_bytes - etcd_monitor:db_in_use_bytes
+            and on («cluster:», member«keep:, LABEL») ALERTS{alertname="EtcdDatabaseFragmented",alertstate="firing"}
+            and last_over_time(etcd_monitor:db_fragmented_bytes[1d]) unless resets(etcd_monitor:db_size_bytes[10m]) > 0
+          )
         for: 30m
         labels: {severity: info, origin: exporter, kind: database_fragmented, type: disk_usage}
         annotations:
@@ -967,6 +830,39 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCompactionStalled.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
+  - name: etcd-monitor-growth-trends
+    interval: 1m
+    rules:
+      - record: etcd_monitor:db_overflow_ratio
+        expr: |-
+          (
+            # The trends over two and six hours both exceed the quota.
+            predict_linear(etcd_monitor:db_in_use_bytes[2h], 86400) / last_over_time(etcd_monitor:db_quota_bytes[5m]) > 1
+            and predict_linear(etcd_monitor:db_in_use_bytes[6h], 86400) > last_over_time(etcd_monitor:db_quota_bytes[5m])
+            # There are three hours of history, and enough data.
+            and last_over_time(etcd_monitor:db_in_use_bytes[10m] offset 3h)
+            and etcd_monitor:db_in_use_bytes > 0.3 * etcd_monitor:db_quota_bytes
+            # If the file is smaller than the data was, the trend predates a repair.
+            unless etcd_monitor:db_size_bytes < 0.9 * max_over_time(etcd_monitor:db_in_use_bytes[2h])
+          )
+          or 0 * etcd_monitor:db_in_use_bytes
+      - record: etcd_monitor:db_slow_growth
+        expr: |-
+          min_over_time(etcd_monitor:db_overflow_ratio[30m1s]) > 0
+          # It is ignored if one burst explains it.
+          unless max_over_time(etcd_monitor:db_data_burst_ratio[2h])
+            > 0.9 * (max_over_time(etcd_monitor:db_data_ratio[2h]) - min_over_time(etcd_monitor:db_data_ratio[6h]))
+          # Below half the quota, it is ignored after any large burst.
+          unless (max_over_time(etcd_monitor:db_data_burst_ratio[2h]) > 0.03 and etcd_monitor:db_in_use_bytes < etcd_monitor:db_quota_bytes / 2)
+      - record: etcd_monitor:db_growth_compacted
+        expr: |-
+          etcd_monitor:db_in_use_bytes < 0.9 * max_over_time(etcd_monitor:db_in_use_bytes[2h])
+          and etcd_monitor:db_in_use_bytes < (min_over_time(etcd_monitor:db_in_use_bytes[2h]) + etcd_monitor:db_size_bytes) / 2
+          # The quota applies to the file.
+          and etcd_monitor:db_quota_ratio <= 0.95
+          # Regular batches have been leaving more and more data behind.
+          unless min_over_time(etcd_monitor:db_in_use_bytes[2h]) - min_over_time(etcd_monitor:db_in_use_bytes[6h])
+            > (etcd_monitor:db_quota_bytes - etcd_monitor:db_in_use_bytes) / 48
   - name: etcd-monitor-growth
     rules:
       - record: etcd_monitor:db_file_ratio
@@ -981,19 +877,6 @@ groups:
       - record: etcd_monitor:db_data_burst_ratio
         expr: |-
           etcd_monitor:db_data_ratio - min_over_time(etcd_monitor:db_data_ratio[8m])
-      - record: etcd_monitor:db_overflow_ratio
-        expr: |-
-          (
-            # The trends over two and six hours both exceed the quota.
-            predict_linear(etcd_monitor:db_in_use_bytes[2h], 86400) / last_over_time(etcd_monitor:db_quota_bytes[5m]) > 1
-            and predict_linear(etcd_monitor:db_in_use_bytes[6h], 86400) > last_over_time(etcd_monitor:db_quota_bytes[5m])
-            # There are three hours of history, and enough data.
-            and last_over_time(etcd_monitor:db_in_use_bytes[10m] offset 3h)
-            and etcd_monitor:db_data_ratio > 0.3
-            # If the file is smaller than the data was, the trend predates a repair.
-            unless etcd_monitor:db_size_bytes < 0.9 * max_over_time(etcd_monitor:db_in_use_bytes[2h])
-          )
-          or 0 * etcd_monitor:db_data_ratio
       - record: etcd_monitor:db_fast_fill_seconds
         expr: |-
           (
@@ -1028,37 +911,14 @@ groups:
             or (1 - etcd_monitor:db_data_ratio) / (deriv(etcd_monitor:db_data_ratio[30m]) > 0) < 6 * 3600
           )
           and (
-            (
-              (
-                # It begins with fast growth, or after half an hour of slow growth.
-                etcd_monitor:db_fast_fill_seconds
-                or (
-                  min_over_time(etcd_monitor:db_overflow_ratio[30m1s]) > 0
-                  # Slow growth is ignored if one burst explains it.
-                  unless max_over_time(etcd_monitor:db_data_burst_ratio[2h])
-                    > 0.9 * (max_over_time(etcd_monitor:db_data_ratio[2h]) - min_over_time(etcd_monitor:db_data_ratio[6h]))
-                  # Below half the quota, it is ignored after any large burst.
-                  unless (max_over_time(etcd_monitor:db_data_burst_ratio[2h]) > 0.03 and etcd_monitor:db_data_ratio < 0.5)
-                )
-              )
-              # It does not begin if the file is already full.
-              unless etcd_monitor:db_file_ratio > 0.98
-            )
+            # It begins with fast or slow growth, unless the file is already full.
+            ((etcd_monitor:db_fast_fill_seconds or etcd_monitor:db_slow_growth) unless etcd_monitor:db_file_ratio > 0.98)
             # It continues until the file shrinks.
             or (etcd_monitor:db_filling_seconds unless etcd_monitor:db_file_ratio < 0.9 * max_over_time(etcd_monitor:db_file_ratio[8m]))
           )
       - record: etcd_monitor:db_growth_paused
         expr: |-
           max_over_time(etcd_monitor:db_data_burst_ratio[5m]) < max_over_time(etcd_monitor:db_data_burst_ratio[2h]) / 5 and etcd_monitor:db_file_burst_ratio == 0
-      - record: etcd_monitor:db_growth_undone
-        expr: |-
-          etcd_monitor:db_growth_paused
-          and etcd_monitor:db_data_ratio < 0.9 * max_over_time(etcd_monitor:db_data_ratio[2h])
-          and etcd_monitor:db_data_ratio < (min_over_time(etcd_monitor:db_data_ratio[2h]) + etcd_monitor:db_file_ratio) / 2
-          # The quota applies to the file.
-          and etcd_monitor:db_file_ratio <= 0.95
-          # Regular batches have been leaving more and more data behind.
-          unless min_over_time(etcd_monitor:db_data_ratio[2h]) - min_over_time(etcd_monitor:db_data_ratio[6h]) > (1 - etcd_monitor:db_data_ratio) / 48
       - alert: EtcdDatabaseFillingUp
         expr: |-
           round(
@@ -1069,7 +929,8 @@ groups:
             )
             or max by («cluster:», member«keep:, LABEL») (etcd_monitor:db_filling_seconds)
           , 60)
-          unless on («cluster:», member«keep:, LABEL») etcd_monitor:db_growth_undone
+          # The forecast is left running after a compaction, so that new growth alerts at once.
+          unless on («cluster:», member«keep:, LABEL») (etcd_monitor:db_growth_paused and etcd_monitor:db_growth_compacted)
         labels: {severity: warning, origin: exporter, kind: database_filling_up, type: disk_usage}
         annotations:
           summary: 'The database on {{ $labels.member }} in etcd cluster {{ $labels.«cluster:» }} is filling up.'
@@ -1094,7 +955,7 @@ groups:
             # Little time was left just now, as between two batches of writes.
             etcd_monitor:db_file_ratio > 0.5
             and (last_over_time(etcd_monitor:db_seconds_left[6m]) or min_over_time(etcd_monitor:db_filling_seconds[6m]) < 15 * 60)
-            unless etcd_monitor:db_growth_undone
+            unless (etcd_monitor:db_growth_paused and etcd_monitor:db_growth_compacted)
           )
       - alert: EtcdDatabaseFillingUp
         expr: |-
@@ -1106,7 +967,7 @@ groups:
             and on («cluster:», member«keep:, LABEL») (last_over_time(etcd_monitor:member_unseen[3m]) or etcd_monitor:db_file_ratio)
             # clears
             # The file is measured and is out of danger.
-            unless on («cluster:», member«keep:, LABEL») (etcd_monitor:db_file_ratio unless etcd_monitor:db_endangered)
+            unless on («cluster:», member«keep:, LABEL») (etcd_monitor:db_file_ratio unless etcd_monitor:db_endangered unless on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen)
           )
         labels: {severity: critical, origin: exporter, kind: database_filling_up, type: disk_usage}
         annotations:
@@ -1199,7 +1060,7 @@ groups:
       - record: etcd_monitor:first_snapshot_awaited_timestamp_seconds
         expr: |-
           (
-            -Inf * group by («cluster:»«keep:, LABEL») (etcd_monitor_snapshots > 0 or ALERTS{alertname="EtcdSnapshotNeverTaken",alertstate="firing"})
+            -Inf * group by («cluster:»«keep:, LABEL») (etcd_monitor_snapshots > 0 or ALERTS{alertname="EtcdSnapshotNeverTaken",alertstate="firing"} offset 1ms)
             or min by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor:first_snapshot_awaited_timestamp_seconds[1d]))
             or time() * group by («cluster:»«keep:, LABEL») (etcd_monitor_snapshots)
           ) and on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor_snapshots[15m])
@@ -1277,88 +1138,6 @@ groups:
             (avg_over_time(etcd_monitor:probes_bad:rate5m[30m]) - max_over_time(etcd_monitor:probes_restart:rate5m[30m]) / 6)
             / avg_over_time(etcd_monitor:probes:rate5m[30m])
           ) unless on («cluster:»«keep:, LABEL») resets(etcd_monitor_member_cpu_seconds_total[25m]) > 1
-  - name: etcd-monitor-latency-bounds # Mimir and Grafana Cloud accept at most 20 rules in a group
-    rules:
-      - record: etcd_monitor:latency_bound
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (etcd_monitor:threshold{name="max_latency_seconds"} <= 0.0005)
-        labels: {le: "0.0005"}
-      - record: etcd_monitor:latency_bound
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (0.0005 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.001)
-        labels: {le: "0.001"}
-      - record: etcd_monitor:latency_bound
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (0.001 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.002)
-        labels: {le: "0.002"}
-      - record: etcd_monitor:latency_bound
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (0.002 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.0025)
-        labels: {le: "0.0025"}
-      - record: etcd_monitor:latency_bound
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (0.0025 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.005)
-        labels: {le: "0.005"}
-      - record: etcd_monitor:latency_bound
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (0.005 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.01)
-        labels: {le: "0.01"}
-      - record: etcd_monitor:latency_bound
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (0.01 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.02)
-        labels: {le: "0.02"}
-      - record: etcd_monitor:latency_bound
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (0.02 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.025)
-        labels: {le: "0.025"}
-      - record: etcd_monitor:latency_bound
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (0.025 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.05)
-        labels: {le: "0.05"}
-      - record: etcd_monitor:latency_bound
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (0.05 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.1)
-        labels: {le: "0.1"}
-      - record: etcd_monitor:latency_bound
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (0.1 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.2)
-        labels: {le: "0.2"}
-      - record: etcd_monitor:latency_bound
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (0.2 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.25)
-        labels: {le: "0.25"}
-      - record: etcd_monitor:latency_bound
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (0.25 < etcd_monitor:threshold{name="max_latency_seconds"} <= 0.5)
-        labels: {le: "0.5"}
-      - record: etcd_monitor:latency_bound
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (0.5 < etcd_monitor:threshold{name="max_latency_seconds"} <= 1)
-        labels: {le: "1"}
-      - record: etcd_monitor:latency_bound
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (0.5 < etcd_monitor:threshold{name="max_latency_seconds"} <= 1)
-        labels: {le: "1.0"}
-      - record: etcd_monitor:latency_bound
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (1 < etcd_monitor:threshold{name="max_latency_seconds"} <= 2)
-        labels: {le: "2"}
-      - record: etcd_monitor:latency_bound
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (1 < etcd_monitor:threshold{name="max_latency_seconds"} <= 2)
-        labels: {le: "2.0"}
-      - record: etcd_monitor:latency_bound
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (2 < etcd_monitor:threshold{name="max_latency_seconds"} <= 2.5)
-        labels: {le: "2.5"}
-      - record: etcd_monitor:latency_bound
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (2.5 < etcd_monitor:threshold{name="max_latency_seconds"})
-        labels: {le: "5"}
-      - record: etcd_monitor:latency_bound
-        expr: |-
-          max by («cluster:»«keep:, LABEL») (2.5 < etcd_monitor:threshold{name="max_latency_seconds"})
-        labels: {le: "5.0"}
   - name: etcd-monitor-probes
     rules:
       - record: etcd_monitor:probe_latency_seconds:p99
@@ -1369,69 +1148,7 @@ groups:
           sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probes_answered_total[5m]))
       - record: etcd_monitor:probes_slow:rate5m
         expr: |-
-          clamp_min(etcd_monitor:probes_answered:rate5m - on («cluster:», member, op«keep:, LABEL») (
-            sum by («cluster:», member, op«keep:, LABEL») (
-              rate(etcd_monitor_probe_duration_seconds_bucket[5m])
-              and on («cluster:», le«keep:, LABEL») etcd_monitor:latency_bound
-            )
-            or ((
-              (
-                histogram_fraction(0, 0.0005, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
-                and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.0005"}
-              ) or (
-                histogram_fraction(0, 0.001, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
-                and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.001"}
-              ) or (
-                histogram_fraction(0, 0.002, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
-                and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.002"}
-              ) or (
-                histogram_fraction(0, 0.0025, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
-                and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.0025"}
-              ) or (
-                histogram_fraction(0, 0.005, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
-                and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.005"}
-              ) or (
-                histogram_fraction(0, 0.01, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
-                and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.01"}
-              ) or (
-                histogram_fraction(0, 0.02, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
-                and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.02"}
-              ) or (
-                histogram_fraction(0, 0.025, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
-                and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.025"}
-              ) or (
-                histogram_fraction(0, 0.05, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
-                and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.05"}
-              ) or (
-                histogram_fraction(0, 0.1, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
-                and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.1"}
-              ) or (
-                histogram_fraction(0, 0.2, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
-                and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.2"}
-              ) or (
-                histogram_fraction(0, 0.25, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
-                and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.25"}
-              ) or (
-                histogram_fraction(0, 0.5, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
-                and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="0.5"}
-              ) or (
-                histogram_fraction(0, 1, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
-                and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="1"}
-              ) or (
-                histogram_fraction(0, 2, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
-                and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="2"}
-              ) or (
-                histogram_fraction(0, 2.5, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
-                and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="2.5"}
-              ) or (
-                histogram_fraction(0, 5, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[5m])))
-                and on («cluster:»«keep:, LABEL») etcd_monitor:latency_bound{le="5"}
-              )
-            ) >= 0) * on («cluster:», member, op«keep:, LABEL») sum by («cluster:», member, op«keep:, LABEL») (
-              etcd_monitor:probes_answered:rate5m or on (reason) rate(etcd_monitor_probe_errors_total{reason="timeout"}[5m])
-            )
-            or on («cluster:», member, op«keep:, LABEL») etcd_monitor:probes_answered:rate5m == 0
-          ), 0)
+          sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probes_slow_total[5m]))
       - record: etcd_monitor:probes_failed:rate5m
         expr: |-
           sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_errors_total{
@@ -1464,12 +1181,6 @@ groups:
       - record: etcd_monitor:probes_bad:ratio30m
         expr: |-
           quantile by («cluster:», op«keep:, LABEL») (0.5, sum_over_time(etcd_monitor:probes_bad:rate5m[30m]) / sum_over_time(etcd_monitor:probes:rate5m[30m]))
-      - record: etcd_monitor:probes_bad:ratio1h
-        expr: |-
-          quantile by («cluster:», op«keep:, LABEL») (0.5, sum_over_time(etcd_monitor:probes_bad:rate5m[1h]) / sum_over_time(etcd_monitor:probes:rate5m[1h]))
-      - record: etcd_monitor:probes_bad:ratio6h
-        expr: |-
-          quantile by («cluster:», op«keep:, LABEL») (0.5, sum_over_time(etcd_monitor:probes_bad:rate5m[6h]) / sum_over_time(etcd_monitor:probes:rate5m[6h]))
       - record: etcd_monitor:probe_latency_high
         expr: |-
           (
@@ -1478,10 +1189,7 @@ groups:
           ) and on («cluster:», member, op«keep:, LABEL») (etcd_monitor:probes_answered:rate5m >= 0.12 or etcd_monitor:probes_slow:rate5m > 1.5 / 300) unless on («cluster:», member, op«keep:, LABEL») etcd_monitor:probes_slow:rate5m < 0.001 * etcd_monitor:probes_answered:rate5m unless on («cluster:», member, op«keep:, LABEL») (etcd_monitor:probes_bad:rate5m < 0.01 * etcd_monitor:probes:rate5m and etcd_monitor:probes_failed:rate5m > 0) unless on («cluster:», member«keep:, LABEL») max_over_time(etcd_monitor_member_defrag_inflight[10m]) == 1
       - record: etcd_monitor:probe_latency_high:ongoing
         expr: |-
-          (
-            histogram_quantile(0.99, sum by («cluster:», member, op, le«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds_bucket[2m]))) >= 0
-            or histogram_quantile(0.99, sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probe_duration_seconds[2m]))) >= 0
-          ) > bool on («cluster:»«keep:, LABEL») group_left () clamp_max(etcd_monitor:threshold{name="max_latency_seconds"}, 4.999) and on («cluster:», member, op«keep:, LABEL») etcd_monitor:probe_latency_high
+          sum by («cluster:», member, op«keep:, LABEL») (rate(etcd_monitor_probes_slow_total[2m]) or rate(etcd_monitor_probe_errors_total{reason="timeout"}[2m])) > bool on («cluster:», member, op«keep:, LABEL») 0.01 * etcd_monitor:probes:rate5m and on («cluster:», member, op«keep:, LABEL») etcd_monitor:probe_latency_high
       - alert: EtcdProbeLatencyHigh
         expr: |-
           etcd_monitor:probe_latency_high
@@ -1506,7 +1214,7 @@ groups:
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - record: etcd_monitor:probes_bad:fast_burn
         expr: |-
-          etcd_monitor:probes_bad:ratio1h > 14.4 * 0.001 and on («cluster:», op«keep:, LABEL») etcd_monitor:probes_bad:ratio5m > 14.4 * 0.001
+          quantile by («cluster:», op«keep:, LABEL») (0.5, sum_over_time(etcd_monitor:probes_bad:rate5m[1h]) / sum_over_time(etcd_monitor:probes:rate5m[1h])) > 14.4 * 0.001 and on («cluster:», op«keep:, LABEL») etcd_monitor:probes_bad:ratio5m > 14.4 * 0.001
       - record: etcd_monitor:probes_bad:ongoing
         expr: |-
           # One stray probe is not an episode.
@@ -1515,18 +1223,8 @@ groups:
           or group by («cluster:», op«keep:, LABEL») (
             rate(etcd_monitor_probe_errors_total[2m]) > 0 and on («cluster:», member, op«keep:, LABEL») etcd_monitor:probes_bad:rate5m > 0
           )
-          # Otherwise their latency decides, without members whose timeouts are ignored. The
-          # percentile cannot exceed the last bound, 5 s.
-          or on («cluster:», op«keep:, LABEL») (
-            histogram_quantile(0.99, sum by («cluster:», op, le«keep:, LABEL») (
-              rate(etcd_monitor_probe_duration_seconds_bucket[2m])
-              unless on («cluster:», member, op«keep:, LABEL») rate(etcd_monitor_probe_errors_total{reason="timeout"}[2m]) > 0
-            )) >= 0
-            or histogram_quantile(0.99, sum by («cluster:», op«keep:, LABEL») (
-              rate(etcd_monitor_probe_duration_seconds[2m])
-              unless on («cluster:», member, op«keep:, LABEL») rate(etcd_monitor_probe_errors_total{reason="timeout"}[2m]) > 0
-            )) >= 0
-          ) > bool on («cluster:»«keep:, LABEL») group_left () clamp_max(etcd_monitor:threshold{name="max_latency_seconds"}, 4.999)
+          # More than one in a hundred is slow.
+          or sum by («cluster:», op«keep:, LABEL») (rate(etcd_monitor_probes_slow_total[2m])) > bool 0.01 * sum by («cluster:», op«keep:, LABEL») (rate(etcd_monitor_probes_answered_total[2m]))
       - record: etcd_monitor:probes_conclusive
         expr: |-
           sum by («cluster:», op«keep:, LABEL») (etcd_monitor:probes:rate5m) >= 0.02
@@ -1557,8 +1255,7 @@ groups:
             0 * group by («cluster:», op«keep:, LABEL») (ALERTS{alertname="EtcdLatencySLOBurn",alertstate="firing",severity="critical"})
             and on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor:cluster_unseen[5m])
             # clears
-            # Without the exporter, the limit is forgotten before the probes are, and none counts as slow.
-            unless on («cluster:», op«keep:, LABEL») (etcd_monitor:probes_bad:ratio5m <= 14.4 * 0.001 unless on («cluster:»«keep:, LABEL») etcd_monitor:exporter_missed)
+            unless on («cluster:», op«keep:, LABEL») (etcd_monitor:probes_bad:ratio5m <= 14.4 * 0.001 unless on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen)
           )
         for: 2m
         labels: {severity: critical, origin: exporter, kind: latency_slo_burn, type: high_latency}
@@ -1572,6 +1269,12 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLatencySLOBurn.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
+  - name: etcd-monitor-probes-trends
+    interval: 1m
+    rules:
+      - record: etcd_monitor:probes_bad:ratio6h
+        expr: |-
+          quantile by («cluster:», op«keep:, LABEL») (0.5, sum_over_time(etcd_monitor:probes_bad:rate5m[6h]) / sum_over_time(etcd_monitor:probes:rate5m[6h]))
       - alert: EtcdLatencySLOBurn
         expr: |-
           etcd_monitor:probes_bad:ratio6h > 6 * 0.001 and on («cluster:», op«keep:, LABEL») etcd_monitor:probes_bad:ratio30m > 6 * 0.001 and on («cluster:», op«keep:, LABEL») sum by («cluster:», op«keep:, LABEL») (etcd_monitor:probes:rate5m) >= 0.02 and on («cluster:», op«keep:, LABEL») last_over_time(etcd_monitor:probes_bad:ratio5m[10m] offset 3h) unless on («cluster:», op«keep:, LABEL») (
@@ -1597,46 +1300,17 @@ groups:
     rules:
       - record: etcd_monitor:wal_fsync_seconds:p99
         expr: |-
-          (
-            histogram_quantile(0.99, sum by («cluster:», member, le«keep:, LABEL») (rate(etcd_monitor_member_wal_fsync_duration_seconds_bucket[5m])))
-            or histogram_quantile(0.99, sum by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_wal_fsync_duration_seconds[5m])))
-          ) unless on («cluster:», member«keep:, LABEL») (
-            max by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_wal_fsync_duration_seconds_count[5m]))
-            or max by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_proposals_committed[5m]))
-          ) < 0.1
-      - record: etcd_monitor:backend_commit_seconds:p99
-        expr: |-
-          (
-            histogram_quantile(0.99, sum by («cluster:», member, le«keep:, LABEL») (rate(etcd_monitor_member_backend_commit_duration_seconds_bucket[5m])))
-            or histogram_quantile(0.99, sum by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_backend_commit_duration_seconds[5m])))
-          ) unless on («cluster:», member«keep:, LABEL») (
-            max by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_backend_commit_duration_seconds_count[5m]))
-            or max by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_proposals_committed[5m]))
-          ) < 0.1
+          histogram_quantile(0.99, sum by («cluster:», member, le«keep:, LABEL») (rate(etcd_monitor_member_wal_fsync_duration_seconds_bucket[5m]))) >= 0 or histogram_quantile(0.99, sum by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_wal_fsync_duration_seconds[5m]))) >= 0
       - record: etcd_monitor:wal_fsync_seconds:p99_floor
         expr: |-
           max by («cluster:», member«keep:, LABEL») (
             0.001 * 2 ^ (ceil(log2(etcd_monitor:wal_fsync_seconds:p99 / 0.001)) - 1)
-            or label_replace(
-              sum by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_wal_fsync_duration_seconds_sum[5m]))
-              / sum by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_wal_fsync_duration_seconds_count[5m]))
-              <= on («cluster:», member«keep:, LABEL») etcd_monitor:wal_fsync_seconds:p99
-            , "source", "mean", "", "")
             or last_over_time(etcd_monitor_member_wal_fsync_p99_floor_seconds[3m])
             <= on («cluster:», member«keep:, LABEL») group_left () 0.001 * 2 ^ ceil(log2(etcd_monitor:wal_fsync_seconds:p99 / 0.001))
-          )
-      - record: etcd_monitor:backend_commit_seconds:p99_floor
-        expr: |-
-          max by («cluster:», member«keep:, LABEL») (
-            0.001 * 2 ^ (ceil(log2(etcd_monitor:backend_commit_seconds:p99 / 0.001)) - 1)
-            or label_replace(
-              sum by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_backend_commit_duration_seconds_sum[5m]))
-              / sum by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_backend_commit_duration_seconds_count[5m]))
-              <= on («cluster:», member«keep:, LABEL») etcd_monitor:backend_commit_seconds:p99
-            , "source", "mean", "", "")
-            or last_over_time(etcd_monitor_member_backend_commit_p99_floor_seconds[3m])
-            <= on («cluster:», member«keep:, LABEL») group_left () 0.001 * 2 ^ ceil(log2(etcd_monitor:backend_commit_seconds:p99 / 0.001))
-          )
+          ) unless on («cluster:», member«keep:, LABEL») (
+            max by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_wal_fsync_duration_seconds_count[5m]))
+            or max by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_proposals_committed[5m]))
+          ) < 0.1
       - alert: EtcdWALFsyncSlow
         expr: |-
           etcd_monitor:wal_fsync_seconds:p99_floor >= on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="wal_fsync_p99_seconds_warning"}
@@ -1679,8 +1353,7 @@ groups:
           group by («cluster:», member«keep:, LABEL») (
             last_over_time(etcd_monitor:member_unseen[5m])
             or max_over_time(etcd_monitor_member_proposals_pending[5m]) > 0
-            or histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds_bucket[5m])) > 1
-            or histogram_quantile(0.99, rate(etcd_monitor_member_wal_fsync_duration_seconds[5m])) > 1
+            or etcd_monitor:wal_fsync_seconds:p99 > 1
           )
       - alert: EtcdWALFsyncSlow
         expr: |-
@@ -1695,7 +1368,7 @@ groups:
             0 * group by («cluster:», member«keep:, LABEL») (ALERTS{alertname="EtcdWALFsyncSlow",alertstate="firing",severity="critical"})
             and on («cluster:», member«keep:, LABEL») etcd_monitor:wal_fsync_unseen
             # clears
-            unless on («cluster:», member«keep:, LABEL») etcd_monitor:wal_fsync_seconds:critical == 0
+            unless on («cluster:», member«keep:, LABEL») (etcd_monitor:wal_fsync_seconds:critical == 0 unless on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen)
           )
         for: 1m
         labels: {severity: critical, origin: exporter, kind: wal_fsync_slow, type: high_latency}
@@ -1732,7 +1405,7 @@ groups:
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdBackendCommitSlow
         expr: |-
-          etcd_monitor:backend_commit_seconds:p99_floor >= on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="backend_commit_p99_seconds"} unless on («cluster:», member«keep:, LABEL») max by («cluster:», member«keep:, LABEL») (max_over_time(etcd_monitor_member_defrag_inflight[10m])) == 1
+          max by («cluster:», member«keep:, LABEL») (last_over_time(etcd_monitor_member_backend_commit_p99_floor_seconds[3m])) >= on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="backend_commit_p99_seconds"} unless on («cluster:», member«keep:, LABEL») max_over_time(etcd_monitor_member_defrag_inflight[10m]) == 1
         for: 10m
         labels: {severity: warning, origin: exporter, kind: backend_commit_slow, type: high_latency}
         annotations:
@@ -1747,13 +1420,7 @@ groups:
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdPeerRoundTripSlow
         expr: |-
-          0.0001 * 2 ^ (ceil(log2((
-            histogram_quantile(0.25, sum by («cluster:», member, peer, le«keep:, LABEL») (rate(etcd_monitor_member_peer_round_trip_duration_seconds_bucket[5m])))
-            or histogram_quantile(0.25, sum by («cluster:», member, peer«keep:, LABEL») (rate(etcd_monitor_member_peer_round_trip_duration_seconds[5m])))
-          ) / 0.0001)) - 1) >= 0.15 >= on («cluster:»«keep:, LABEL») group_left () (
-            etcd_monitor:threshold{name="max_latency_seconds"} / 2 or on («cluster:»«keep:, LABEL») 0 * group by («cluster:»«keep:, LABEL»)
-            (last_over_time(etcd_monitor_member_peer_round_trip_duration_seconds_bucket{le="+Inf"}[5m]) or last_over_time(etcd_monitor_member_peer_round_trip_duration_seconds[5m]))
-          )
+          max by («cluster:», member, peer«keep:, LABEL») (last_over_time(etcd_monitor_member_peer_round_trip_p25_floor_seconds[3m])) >= 0.15 >= on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="max_latency_seconds"} / 2
         for: 6m
         keep_firing_for: 6m
         labels: {severity: warning, origin: exporter, kind: peer_round_trip_slow, type: high_latency}
@@ -1872,61 +1539,24 @@ groups:
     rules:
       - record: etcd_monitor:grpc_requests:rate5m
         expr: |-
-          sum by («cluster:»«keep:, LABEL») (max by («cluster:», member, service, method, code«keep:, LABEL») (
-            rate(etcd_monitor_member_grpc_requests_total{
-              service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream"
-            }[5m])
-            or label_replace(label_join(rate(etcd_monitor_member_grpc_requests_total{
-              exported_service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream"
-            }[5m]), "was", "", "service"), "service", "$1", "exported_service", "(.+)")
-          ))
+          sum by («cluster:»«keep:, LABEL») (max by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_requests_total[5m])))
       - record: etcd_monitor:grpc_errors:rate5m
         expr: |-
-          sum by («cluster:»«keep:, LABEL») (max by («cluster:», member, service, method, code«keep:, LABEL») (
-            rate(etcd_monitor_member_grpc_requests_total{
-              service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream",
-              code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"
-            }[5m])
-            or label_replace(label_join(rate(etcd_monitor_member_grpc_requests_total{
-              exported_service=~"etcdserverpb[.].+", method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream",
-              code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"
-            }[5m]), "was", "", "service"), "service", "$1", "exported_service", "(.+)")
-          )) or on («cluster:»«keep:, LABEL») etcd_monitor:grpc_requests:rate5m * 0
+          sum by («cluster:»«keep:, LABEL») (max by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_request_errors_total[5m])))
       - record: etcd_monitor:grpc_errors:ratio5m
         expr: |-
           etcd_monitor:grpc_errors:rate5m / etcd_monitor:grpc_requests:rate5m
-      - record: etcd_monitor:grpc_errors:ratio30m
-        expr: |-
-          sum_over_time(etcd_monitor:grpc_errors:rate5m[30m]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[30m])
-      - record: etcd_monitor:grpc_errors:ratio1h
-        expr: |-
-          sum_over_time(etcd_monitor:grpc_errors:rate5m[1h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[1h])
-      - record: etcd_monitor:grpc_errors:ratio2h
-        expr: |-
-          sum_over_time(etcd_monitor:grpc_errors:rate5m[2h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[2h])
-      - record: etcd_monitor:grpc_errors:ratio6h
-        expr: |-
-          sum_over_time(etcd_monitor:grpc_errors:rate5m[6h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[6h])
-      - record: etcd_monitor:grpc_errors:ratio1d
-        expr: |-
-          sum_over_time(etcd_monitor:grpc_errors:rate5m[1d]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[1d])
-      - record: etcd_monitor:grpc_errors:fast_burn
-        expr: |-
-          etcd_monitor:grpc_errors:ratio1h > 14.4 * 0.001 and on («cluster:»«keep:, LABEL») etcd_monitor:grpc_errors:ratio5m > 14.4 * 0.001
       - record: etcd_monitor:requests_unseen
         expr: |-
           group by («cluster:»«keep:, LABEL») (
-            last_over_time(etcd_monitor_member_grpc_requests_total{code="OK"}[1h])
+            last_over_time(etcd_monitor_member_requests_total[1h])
             and on («cluster:», member«keep:, LABEL») (etcd_monitor_member_up or etcd_monitor_member_digest_error)
-            unless on («cluster:», member«keep:, LABEL») etcd_monitor_member_grpc_requests_total
+            unless on («cluster:», member«keep:, LABEL») etcd_monitor_member_requests_total
             unless on («cluster:», member«keep:, LABEL») max by («cluster:», member«keep:, LABEL») (etcd_monitor_member_up) == 0
           )
       - record: etcd_monitor:grpc_errors:ongoing
         expr: |-
-          sum by («cluster:»«keep:, LABEL») (max by («cluster:», member, method, code«keep:, LABEL») (
-            rate(etcd_monitor_member_grpc_requests_total{method!~"Watch|LeaseKeepAlive|Snapshot|RangeStream", code=~"Unknown|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"}[2m])
-            or 0 * rate(etcd_monitor_member_grpc_requests_total{code="OK"}[2m])
-          )) > bool on («cluster:»«keep:, LABEL») 7.2 * 0.001 * etcd_monitor:grpc_requests:rate5m unless on («cluster:»«keep:, LABEL») etcd_monitor:requests_unseen
+          sum by («cluster:»«keep:, LABEL») (max by («cluster:», member«keep:, LABEL») (rate(etcd_monitor_member_request_errors_total[2m]))) > bool on («cluster:»«keep:, LABEL») 7.2 * 0.001 * etcd_monitor:grpc_requests:rate5m unless on («cluster:»«keep:, LABEL») etcd_monitor:requests_unseen
       - record: etcd_monitor:requests_conclusive
         expr: |-
           etcd_monitor:grpc_requests:rate5m > 1 and on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor:grpc_requests:rate5m[10m] offset 30m) unless on («cluster:»«keep:, LABEL») ALERTS{alertname=~"EtcdQuorumLost|EtcdClusterUnreachable|EtcdAlarmActive",alertstate="firing"} unless on («cluster:»«keep:, LABEL») (
@@ -1937,7 +1567,10 @@ groups:
         expr: |-
           # starts
           (
-            max by («cluster:»«keep:, LABEL») (etcd_monitor:grpc_errors:fast_burn)
+            max by («cluster:»«keep:, LABEL») (
+              sum_over_time(etcd_monitor:grpc_errors:rate5m[1h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[1h]) > 14.4 * 0.001
+              and etcd_monitor:grpc_errors:ratio5m > 14.4 * 0.001
+            )
             # The page needs conclusive requests to start, but not to continue.
             and on («cluster:»«keep:, LABEL») (etcd_monitor:requests_conclusive or ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"})
           )
@@ -1946,7 +1579,7 @@ groups:
             0 * group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdGRPCErrorBudgetBurn",alertstate="firing",severity="critical"})
             and on («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor:cluster_unseen[5m]) or last_over_time(etcd_monitor_member_digest_error[5m]))
             # clears
-            unless on («cluster:»«keep:, LABEL») (etcd_monitor:grpc_errors:ratio5m <= 14.4 * 0.001 unless on («cluster:»«keep:, LABEL») etcd_monitor:requests_unseen)
+            unless on («cluster:»«keep:, LABEL») (etcd_monitor:grpc_errors:ratio5m <= 14.4 * 0.001 unless on («cluster:»«keep:, LABEL») (etcd_monitor:requests_unseen or etcd_monitor:cluster_unseen))
           )
         for: 2m
         labels: {severity: critical, origin: exporter, kind: grpc_error_budget_burn, type: errors}
@@ -1987,9 +1620,12 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
+  - name: etcd-monitor-requests-trends
+    interval: 1m
+    rules:
       - record: etcd_monitor:grpc_errors:slow_burn
         expr: |-
-          (etcd_monitor:grpc_errors:ratio6h > 6 * 0.001 and on («cluster:»«keep:, LABEL») etcd_monitor:grpc_errors:ratio30m > 6 * 0.001) or (etcd_monitor:grpc_errors:ratio1d > 3 * 0.001 and on («cluster:»«keep:, LABEL») etcd_monitor:grpc_errors:ratio2h > 3 * 0.001)
+          sum_over_time(etcd_monitor:grpc_errors:rate5m[6h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[6h]) > 6 * 0.001 and sum_over_time(etcd_monitor:grpc_errors:rate5m[30m]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[30m]) > 6 * 0.001 or sum_over_time(etcd_monitor:grpc_errors:rate5m[1d]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[1d]) > 3 * 0.001 and sum_over_time(etcd_monitor:grpc_errors:rate5m[2h]) / sum_over_time(etcd_monitor:grpc_requests:rate5m[2h]) > 3 * 0.001
       - alert: EtcdGRPCErrorsSlowBurn
         expr: |-
           etcd_monitor:grpc_errors:slow_burn and on («cluster:»«keep:, LABEL») etcd_monitor:grpc_requests:rate5m > 1 and on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor:grpc_requests:rate5m[10m] offset 3h) unless on («cluster:»«keep:, LABEL») (
@@ -2044,6 +1680,7 @@ groups:
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
   - name: etcd-monitor-resources
+    interval: 1m
     rules:
       - record: etcd_monitor:watchers
         expr: |-
@@ -2205,10 +1842,7 @@ groups:
         expr: |-
           max by («cluster:», benchmark, benchmark_scenario, job, slo«keep:, LABEL») (
             label_replace(etcd_monitor_benchmark_slo_met, "benchmark", "$1", "type", "(.*)")
-          ) == 0 and on («cluster:», benchmark, benchmark_scenario, job«keep:, LABEL») (
-            etcd_monitor:benchmark_job_age_seconds
-            < on («cluster:», benchmark, benchmark_scenario, job«keep:, LABEL») (etcd_monitor:benchmark_job_age_limit_seconds or etcd_monitor:benchmark_job_age_seconds * 0 + 86400)
-          )
+          ) == 0 and on («cluster:», benchmark, benchmark_scenario, job«keep:, LABEL») etcd_monitor:benchmark_job_age_seconds < (etcd_monitor:benchmark_job_age_limit_seconds or etcd_monitor:benchmark_job_age_seconds * 0 + 86400)
       - alert: EtcdBenchmarkSLOViolated
         expr: |-
           max by («cluster:», benchmark, benchmark_scenario, slo«keep:, LABEL») (etcd_monitor:benchmark_job_slo_missed)
@@ -2227,10 +1861,10 @@ groups:
         expr: |-
           max by («cluster:», benchmark, benchmark_scenario«keep:, LABEL») (label_replace(
             (max by («cluster:», type, benchmark_scenario, job«keep:, LABEL») (etcd_monitor_benchmark_last_run_success) == 0)
-            unless on («cluster:», type, benchmark_scenario, job«keep:, LABEL») (
+            unless (
               max by («cluster:», type, benchmark_scenario, job«keep:, LABEL») (etcd_monitor_benchmark_last_run_timestamp_seconds)
-              - on («cluster:», type, benchmark_scenario, job«keep:, LABEL») max by («cluster:», type, benchmark_scenario, job«keep:, LABEL») (etcd_monitor_benchmark_last_success_timestamp_seconds)
-              < on («cluster:», type, benchmark_scenario, job«keep:, LABEL») 1.5 * max by («cluster:», type, benchmark_scenario, job«keep:, LABEL») (etcd_monitor_benchmark_expected_interval_seconds)
+              - max by («cluster:», type, benchmark_scenario, job«keep:, LABEL») (etcd_monitor_benchmark_last_success_timestamp_seconds)
+              < 1.5 * max by («cluster:», type, benchmark_scenario, job«keep:, LABEL») (etcd_monitor_benchmark_expected_interval_seconds)
             ), "benchmark", "$1", "type", "(.*)"
           ) and on («cluster:», benchmark, benchmark_scenario, job«keep:, LABEL») etcd_monitor:benchmark_job_age_limit_seconds)
         for: 5m
@@ -2249,7 +1883,7 @@ groups:
       - alert: EtcdBenchmarkStale
         expr: |-
           max by («cluster:», benchmark, benchmark_scenario«keep:, LABEL») (
-            etcd_monitor:benchmark_job_age_seconds > on («cluster:», benchmark, benchmark_scenario, job«keep:, LABEL») etcd_monitor:benchmark_job_age_limit_seconds
+            etcd_monitor:benchmark_job_age_seconds > etcd_monitor:benchmark_job_age_limit_seconds
           )
         for: 5m
         labels: {severity: warning, origin: exporter, kind: benchmark_stale, type: benchmark}
@@ -2305,37 +1939,17 @@ groups:
           )
       - record: etcd_monitor:exporter_lost
         expr: |-
-          group by («cluster:», job, instance«keep:, LABEL») (
-            # The scrape failed, and this target no longer reports the cluster.
-            (
-              (etcd_monitor:exporter_cluster and on (job, instance) up == 0)
-              unless on («cluster:», job, instance«keep:, LABEL») etcd_monitor_cluster_up
-            )
-            # No exporter is left, as when service discovery has dropped them all.
-            or (last_over_time(etcd_monitor_cluster_up[1d]) and on () absent(etcd_monitor_build_info))
-          )
-      - record: etcd_monitor:unobserved
-        expr: |-
-          group by («cluster:»«keep:, LABEL») (
-            etcd_monitor:exporter_lost
-            # The exporter disappeared within the last hour.
-            or (
-              last_over_time(etcd_monitor_cluster_up[1h])
-              unless on (job, instance) etcd_monitor_build_info
-              unless on («cluster:», job, instance«keep:, LABEL») (etcd_monitor:probe_target unless on («cluster:»«keep:, LABEL») etcd_monitor:exporter_missed)
-            )
-          )
-          unless on («cluster:»«keep:, LABEL») (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
+          group by («cluster:», job, instance«keep:, LABEL») (etcd_monitor:exporter_cluster and on (job, instance) up == 0) unless on («cluster:», job, instance«keep:, LABEL») etcd_monitor_cluster_up
       - record: etcd_monitor:exporter_superseded
         expr: |-
           (
             group by («cluster:», job, instance«keep:, LABEL») (
               (
                 # A new exporter reports the same cluster name.
-                (last_over_time(etcd_monitor:exporter_cluster[10m]) or etcd_monitor:exporter_missed)
+                (last_over_time(etcd_monitor:exporter_cluster[10m]) or etcd_monitor:exporter_missed offset 1ms)
                 and on («cluster:», job«keep:, LABEL») (
                   etcd_monitor_cluster_up
-                  unless on («cluster:», job, instance«keep:, LABEL») (last_over_time(etcd_monitor:exporter_cluster[5m] offset 10m) or etcd_monitor:exporter_missed)
+                  unless on («cluster:», job, instance«keep:, LABEL») (last_over_time(etcd_monitor:exporter_cluster[5m] offset 10m) or etcd_monitor:exporter_missed offset 1ms)
                 )
               ) or (
                 # A new exporter reports the same cluster ID.
@@ -2381,10 +1995,8 @@ groups:
               )
               # It no longer counts once it is back in every site.
               unless on (job, instance) (
-                etcd_monitor_build_info unless on (job, instance) (
-                  group by (job, instance«keep:, LABEL») (last_over_time(etcd_monitor_build_info[1d]))
-                  unless group by (job, instance«keep:, LABEL») (etcd_monitor_build_info)
-                )
+                etcd_monitor_build_info
+                unless on (job, instance) (group by (job, instance«keep:, LABEL») (etcd_monitor:exporter_seen) unless group by (job, instance«keep:, LABEL») (etcd_monitor_build_info))
               )
             )
           )
@@ -2392,11 +2004,13 @@ groups:
           unless on («cluster:», job, instance«keep:, LABEL») (
             (last_over_time(etcd_monitor:exporter_cluster[5m]) or etcd_monitor:exporter_lost or etcd_monitor:exporter_missed)
             and on («cluster:»«keep:, LABEL») etcd_monitor_cluster_up
-            unless on («cluster:», job, instance«keep:, LABEL») (etcd_monitor:exporter_without_peer unless on («cluster:», job, instance«keep:, LABEL») etcd_monitor_cluster_up)
+            unless on («cluster:», job, instance«keep:, LABEL») (
+              etcd_monitor:identity == 1 unless on («cluster:», subject«keep:, LABEL») (etcd_monitor:identity and on («cluster:», job, instance«keep:, LABEL») etcd_monitor_cluster_up)
+            )
           )
-      - record: etcd_monitor:quorum_seen
+      - record: etcd_monitor:unobserved
         expr: |-
-          group by («cluster:»«keep:, LABEL») (max_over_time(etcd_monitor_cluster_has_quorum[1d]) == 1)
+          group by («cluster:»«keep:, LABEL») (etcd_monitor:exporter_missed) unless on («cluster:»«keep:, LABEL») (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m]))
       - record: etcd_monitor:cluster_removed
         expr: |-
           group by («cluster:»«keep:, LABEL») (
@@ -2405,23 +2019,6 @@ groups:
               etcd_monitor_build_info or last_over_time(etcd_monitor:exporter_superseded[15m]) or etcd_monitor:probe_target < time() - 60
             )
           ) unless on («cluster:»«keep:, LABEL») (etcd_monitor:exporter_cluster or etcd_monitor:exporter_missed)
-      - record: etcd_monitor:cluster_unseen
-        expr: |-
-          group by («cluster:»«keep:, LABEL») (
-            # Its exporters are down or gone.
-            (etcd_monitor:exporter_missed unless on («cluster:»«keep:, LABEL») (etcd_monitor_cluster_up or last_over_time(etcd_monitor_cluster_up[1m])))
-            # It is unreachable, or has lost its quorum.
-            or etcd_monitor_cluster_up == 0
-            or etcd_monitor_cluster_has_quorum == 0
-            or etcd_monitor_cluster_quorum_unknown{reason=~"no_answer|tls"} == 1
-            or (
-              # Other reasons count only if the login once worked.
-              etcd_monitor_cluster_quorum_unknown == 1
-              and on («cluster:»«keep:, LABEL») (etcd_monitor:quorum_seen or ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"})
-            )
-          )
-          unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_has_quorum == 1
-          or group by («cluster:»«keep:, LABEL») (etcd_monitor:namesake_unseen or etcd_monitor:namesake_has_quorum == 0)
       - record: etcd_monitor:member_unseen
         expr: |-
           group by («cluster:», member«keep:, LABEL») (
@@ -2430,11 +2027,8 @@ groups:
             or etcd_monitor_member_partition_suspected == 1
             or etcd_monitor_member_digest_error{reason!="wrong_member"} == 1
             # It has a page, and its cluster cannot be measured.
-            or (
-              ALERTS{alertname=~"EtcdMemberDataDiffers|EtcdDatabaseNearQuota|EtcdDatabaseFillingUp|EtcdWALFsyncSlow",severity="critical"}
-              and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen
-            )
-            or (ALERTS{alertname="EtcdMemberDataDiffers"} and on («cluster:»«keep:, LABEL») etcd_monitor:unobserved)
+            or ALERTS{alertname=~"EtcdMemberDataDiffers|EtcdDatabaseFillingUp|EtcdWALFsyncSlow",severity="critical"}
+            and on («cluster:»«keep:, LABEL») (etcd_monitor:cluster_unseen or etcd_monitor_cluster_has_quorum == 0 and on («cluster:»«keep:, LABEL») ALERTS{alertname="EtcdQuorumLost"})
           )
       - record: etcd_monitor:exporter_audience
         expr: |-
@@ -2444,7 +2038,7 @@ groups:
           )
       - alert: EtcdMonitorDown
         expr: |-
-          etcd_monitor:exporter_lost
+          etcd_monitor:exporter_lost or etcd_monitor:exporter_missed and on () absent(etcd_monitor_build_info)
         keep_firing_for: 5m
         labels: {severity: none, origin: exporter, kind: monitor_down, type: monitoring}
         annotations:
@@ -2454,13 +2048,6 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
           dashboard_url: /d/etcd-monitor-cluster
           status_url: /
-      - record: etcd_monitor:exporter_replaced
-        expr: |-
-          group by (job, instance«keep:, LABEL») (etcd_monitor:exporter_lost and on (job, instance) up == 0)
-          unless on (job, instance) (etcd_monitor:exporter_cluster unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_up)
-          unless on (job, instance) etcd_monitor:exporter_missed
-          # A /probe target gives way to its exporter.
-          unless on (job, instance) (etcd_monitor:probe_target and on («cluster:»«keep:, LABEL») (etcd_monitor:exporter_lost unless etcd_monitor:probe_target))
       - alert: EtcdMonitorDown
         expr: |-
           # starts
@@ -2468,7 +2055,7 @@ groups:
           group by (job, instance«keep:, LABEL») (etcd_monitor:exporter_missed)
           or on (job, instance) group by (job, instance«keep:, LABEL») (
             # An exporter is down, and its clusters are unknown.
-            (up == 0 and on (job, instance) last_over_time(etcd_monitor_build_info[1d]))
+            (up == 0 and on (job, instance) etcd_monitor:exporter_seen)
             unless on (job, instance) etcd_monitor:exporter_cluster
           )
           or on (job, instance) group by (job, instance«keep:, LABEL») (
@@ -2500,7 +2087,11 @@ groups:
           status_url: /
       - alert: EtcdMonitorDown
         expr: |-
-          etcd_monitor:exporter_replaced
+          group by (job, instance«keep:, LABEL») (etcd_monitor:exporter_lost and on (job, instance) up == 0)
+          unless on (job, instance) (etcd_monitor:exporter_cluster unless on («cluster:»«keep:, LABEL») etcd_monitor_cluster_up)
+          unless on (job, instance) etcd_monitor:exporter_missed
+          # A /probe target gives way to its exporter.
+          unless on (job, instance) (etcd_monitor:probe_target and on («cluster:»«keep:, LABEL») (etcd_monitor:exporter_lost unless etcd_monitor:probe_target))
         for: 15m
         labels: {severity: warning, origin: exporter, kind: monitor_down, type: monitoring}
         annotations:
@@ -2512,6 +2103,24 @@ groups:
           run_on: the exporter's host, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMonitorDown.md
           dashboard_url: /d/etcd-monitor-cluster
+          status_url: /
+      - alert: EtcdClusterNoLongerObserved
+        expr: |-
+          (
+            group by («cluster:», job, instance«keep:, LABEL») (etcd_monitor:exporter_missed)
+            or on («cluster:»«keep:, LABEL») group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[1h]))
+          ) unless on («cluster:»«keep:, LABEL») (etcd_monitor_cluster_up or etcd_monitor_cluster_quorum_unknown)
+        for: 10m
+        labels: {severity: warning, origin: exporter, kind: cluster_not_observed, type: monitoring}
+        annotations:
+          summary: 'etcd cluster {{ $labels.«cluster:» }} is no longer monitored.'
+          description: >-
+            {{ $labels.«cluster:» }} is no longer being monitored. It was removed from the configuration, or its exporter is gone. Alerts that need the exporter cannot fire for this cluster.
+          resolved: 'etcd cluster {{ $labels.«cluster:» }} was not monitored.'
+          command: etcd-monitor diagnose --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdClusterNoLongerObserved.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
       - alert: EtcdMonitorLabelsReplaced
         expr: |-
@@ -2578,19 +2187,19 @@ groups:
       - alert: EtcdMonitorScrapeErrors
         expr: |-
           # starts
-          (
-            # The quorum was confirmed before, but no exporter can check it now.
-            group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_quorum_unknown{reason!~"no_answer|tls"}[5m]) == 1)
-            and on («cluster:»«keep:, LABEL») etcd_monitor:quorum_seen
-            unless on («cluster:»«keep:, LABEL») last_over_time(etcd_monitor_cluster_has_quorum[4m])
+          group by («cluster:»«keep:, LABEL») (
+            last_over_time(etcd_monitor_cluster_quorum_unknown{reason!~"no_answer|tls"}[5m]) and on («cluster:», job, instance«keep:, LABEL») etcd_monitor:quorum_seen
+            unless ignoring (reason) last_over_time(etcd_monitor_cluster_has_quorum[4m])
+            # Another exporter of the cluster can check it.
+            unless on («cluster:», job, instance«keep:, LABEL») (etcd_monitor:identity == 1 and on («cluster:», subject«keep:, LABEL») (
+              etcd_monitor:identity and on («cluster:», job, instance«keep:, LABEL») last_over_time(etcd_monitor_cluster_has_quorum[4m])
+              unless on («cluster:», job, instance«keep:, LABEL») etcd_monitor_cluster_quorum_unknown{exported_«cluster:»!=""}
+            ))
           )
-          or group by («cluster:»«keep:, LABEL») (min_over_time(etcd_monitor:namesake_quorum_unknown[3m]) == 1 and etcd_monitor:namesake_quorum_unknown offset 3m)
           or (
             # holds
             group by («cluster:»«keep:, LABEL») (ALERTS{alertname="EtcdMonitorScrapeErrors",alertstate="firing",severity="critical"})
             and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_unseen
-            # clears
-            unless on («cluster:»«keep:, LABEL») (etcd_monitor_cluster_has_quorum unless on («cluster:»«keep:, LABEL») etcd_monitor:namesake_unseen)
           )
         for: 3m
         keep_firing_for: 3m
@@ -2769,10 +2378,6 @@ groups:
               unless on («cluster:», job, instance«keep:, LABEL») etcd_monitor_member_revision
             , "missing", "etcd_monitor_member_revision", "", "")
             or label_replace(
-              etcd_monitor_scrape_collector_success{collector="thresholds"} == 1
-              unless on («cluster:», job, instance«keep:, LABEL») etcd_monitor_threshold{name="max_latency_seconds"}
-            , "missing", "etcd_monitor_threshold", "", "")
-            or label_replace(
               etcd_monitor_scrape_collector_success{collector="probes"} == 1
               unless on («cluster:», job, instance«keep:, LABEL») (
                 etcd_monitor_probe_duration_seconds_bucket{le="+Inf"}
@@ -2788,10 +2393,25 @@ groups:
                 or etcd_monitor_cluster_blind_spot{subject="member_metrics"}
               )
             , "missing", "etcd_monitor_member_wal_fsync_duration_seconds_bucket", "", "")
-          ) and on («cluster:», job, instance«keep:, LABEL») (etcd_monitor_cluster_up offset 5m or etcd_monitor_scrape_duration_seconds offset 5m) unless on («cluster:», job, instance«keep:, LABEL») (
+          )
+          and on («cluster:», job, instance«keep:, LABEL») (etcd_monitor_cluster_up offset 5m or etcd_monitor_scrape_duration_seconds offset 5m)
+          unless on («cluster:», job, instance«keep:, LABEL») (
             etcd_monitor_cluster_up == 0 or etcd_monitor_cluster_has_quorum == 0 or etcd_monitor_cluster_quorum_unknown == 1
             or max by («cluster:», job, instance«keep:, LABEL») (etcd_monitor_member_up) == 0
             or etcd_monitor_cluster_blind_spot{subject=~"members|status|read"}
+          )
+          or group by («cluster:», job, instance, missing«keep:, LABEL») (
+            # Pages need the limits, so these are missed even if their collector is disabled.
+            label_replace(
+              etcd_monitor_cluster_up unless on («cluster:», job, instance«keep:, LABEL») etcd_monitor_threshold{name="max_latency_seconds"}
+            , "missing", "etcd_monitor_threshold", "", "")
+            # An exporter or a filter that is older than the rules lacks these. They are missed in an outage too.
+            or label_replace(etcd_monitor_member_up unless etcd_monitor_member_down, "missing", "etcd_monitor_member_down", "", "")
+            or label_replace(etcd_monitor_probes_answered_total unless etcd_monitor_probes_slow_total, "missing", "etcd_monitor_probes_slow_total", "", "")
+            or label_replace(
+              etcd_monitor_member_grpc_requests_total{method="Range",code="OK"}
+              unless on («cluster:», job, instance«keep:, LABEL») (etcd_monitor_member_requests_total and etcd_monitor_member_request_errors_total)
+            , "missing", "etcd_monitor_member_requests_total", "", "")
           )
       - alert: EtcdMetricsMissing
         expr: |-
@@ -2801,18 +2421,13 @@ groups:
         annotations:
           summary: 'Some alerts for etcd cluster {{ $labels.«cluster:» }} cannot fire, because metrics are missing.'
           description: >-
-            Prometheus has no {{ $labels.missing }} for {{ $labels.«cluster:» }}, although its collector is enabled. A filter is probably dropping it and related metrics.
+            Prometheus has no {{ $labels.missing }} for {{ $labels.«cluster:» }}. A filter may be dropping it and related metrics, {{ if eq $labels.missing "etcd_monitor_threshold" }}or the thresholds collector is disabled{{ else }}or the exporter is older than the rules{{ end }}.
           resolved: 'The alerts for etcd cluster {{ $labels.«cluster:» }} were missing the {{ $labels.missing }} metric.'
           command: etcd-monitor check prometheus http://localhost:9090
           run_on: the Prometheus host
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdMetricsMissing.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
-      - record: etcd_monitor:alarm_listed
-        expr: |-
-          group by («cluster:», member, alarm«keep:, LABEL») (etcd_monitor_member_alarm_active) or 0 * group by («cluster:», member, alarm«keep:, LABEL») (
-            last_over_time(etcd_monitor_member_alarm_active[1h]) and on («cluster:»«keep:, LABEL») etcd_monitor_member_alarm_active
-          )
       - record: etcd_monitor:probe_target
         expr: |-
           max by («cluster:», job, instance«keep:, LABEL») (

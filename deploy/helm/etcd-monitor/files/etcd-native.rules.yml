@@ -93,8 +93,8 @@ groups:
               label_replace(last_over_time(etcd_server:target[1h]), "host", "$1", "instance", "(.*?)(:[0-9]+)?")
               and on (via, host, server_id) label_replace(etcd_server_id«selector:{SELECTOR}», "host", "$1", "instance", "(.*?)(:[0-9]+)?")
             , "was", "", "job"), "job", "", "«cluster:»", ".+")
-            # An exporter dropped the cluster at about the same time.
-            or ((last_over_time(etcd_server:member[15m]) or etcd_server:partly_unseen) and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_removed)
+            # An exporter dropped the cluster at about the same time. The offset selects a later rule's previous result.
+            or ((last_over_time(etcd_server:member[15m]) or etcd_server:partly_unseen offset 1ms) and on («cluster:»«keep:, LABEL») etcd_monitor:cluster_removed)
             # The result is kept for the hour in which the targets would count as missing.
             or (etcd_server:cluster_retired and on («cluster:», job, via«keep:, LABEL») last_over_time(etcd_server:member[1h]))
           )
@@ -222,7 +222,6 @@ groups:
       - alert: EtcdServerMultipleLeaders
         expr: |-
           # starts
-          # Two members of the same cluster claim to be the leader.
           max by («cluster:», via«keep:, LABEL») (label_replace(label_join(
             etcd_server:rival_leaders
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
@@ -371,12 +370,10 @@ groups:
           max by («cluster:», job, via, server_id«keep:, LABEL») (label_replace(label_join(
             topk by («cluster:», job, instance«keep:, LABEL») (1, last_over_time(etcd_server_id«selector:{SELECTOR}»[1h]))
             * on («cluster:», job, instance«keep:, LABEL») group_left () max by («cluster:», job, instance«keep:, LABEL») (
-              
-            last_over_time(etcd_server_leader_changes_seen_total«selector:{SELECTOR}»[1h]) - min_over_time(etcd_server_leader_changes_seen_total«selector:{SELECTOR}»[1h])
-            or label_replace(
-              changes(etcd_server_leader_changes_seen_total«selector:{SELECTOR}»[1h]) - 2 * resets(etcd_server_leader_changes_seen_total«selector:{SELECTOR}»[1h])
-            , "across", "restarts", "", "")
-
+              last_over_time(etcd_server_leader_changes_seen_total«selector:{SELECTOR}»[1h]) - min_over_time(etcd_server_leader_changes_seen_total«selector:{SELECTOR}»[1h])
+              or label_replace(
+                changes(etcd_server_leader_changes_seen_total«selector:{SELECTOR}»[1h]) - 2 * resets(etcd_server_leader_changes_seen_total«selector:{SELECTOR}»[1h])
+              , "across", "restarts", "", "")
             )
           , "was", "", "job"), "job", "", "«cluster:»", ".+"))
       - record: etcd_server:leader_changes:count1h
@@ -761,10 +758,10 @@ groups:
     rules:
       - record: etcd_server:grpc_responses:rate5m
         expr: |-
-          sum by («cluster:», job, via, method, grpc_code«keep:, LABEL») (label_replace(label_replace(label_join(
+          sum by («cluster:», job, via, instance, method, grpc_code«keep:, LABEL») (label_replace(label_replace(label_join(
             max by («cluster:», job, via, instance, grpc_service, grpc_method, grpc_code«keep:, LABEL») (
-              rate(grpc_server_handled_total{«selector:SELECTOR,»grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code="OK"}[5m])
-              or rate(grpc_server_handled_total{«selector:SELECTOR,»grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code!="OK"}[5m]) > 0
+              rate(grpc_server_handled_total{«selector:SELECTOR,»grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code!~"Aborted|AlreadyExists"}[5m]) > 0
+              or rate(grpc_server_handled_total{«selector:SELECTOR,»grpc_service="etcdserverpb.KV", grpc_type="unary", grpc_code="OK"}[5m])
             )
           , "was", "", "job"), "job", "", "«cluster:»", ".+"), "method", "$1", "grpc_method", "(.*)"))
       - record: etcd_server:request_duration_seconds_bucket:rate5m
@@ -841,12 +838,19 @@ groups:
           , "was", "", "job"), "job", "", "«cluster:»", ".+"))
       - record: etcd_server:grpc_errors:ongoing
         expr: |-
-          sum by («cluster:», job, via«keep:, LABEL») (label_replace(label_join(
-            rate(grpc_server_handled_total{«selector:SELECTOR,»grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss"}[2m])
-          , "was", "", "job"), "job", "", "«cluster:»", ".+")) > bool on («cluster:», job, via«keep:, LABEL») 0.0072 * etcd_server:grpc_requests:rate5m unless on («cluster:», job, via«keep:, LABEL») label_replace(label_join(
-            rate(grpc_server_handled_total{«selector:SELECTOR,»grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss"}[5m]) > 0
-            unless on («cluster:», job, instance«keep:, LABEL») grpc_server_handled_total{«selector:SELECTOR,»grpc_type="unary", grpc_code="OK"}
-          , "was", "", "job"), "job", "", "«cluster:»", ".+")
+          sum by («cluster:», job, via«keep:, LABEL») (
+            label_replace(label_join(
+              rate(grpc_server_handled_total{«selector:SELECTOR,»grpc_service=~"etcdserverpb[.].*", grpc_type="unary", grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss",
+                grpc_method=~"Range|Put|DeleteRange|Txn|Compact|Lease.*|Authenticate|MemberList|Status|Alarm"}[2m])
+            , "was", "", "job"), "job", "", "«cluster:»", ".+")
+            or on (method) etcd_server:grpc_responses:rate5m{grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss",
+              method!~"Range|Put|DeleteRange|Txn|Compact|Lease.*|Authenticate|MemberList|Status|Alarm"}
+          ) > bool on («cluster:», job, via«keep:, LABEL») 0.0072 * etcd_server:grpc_requests:rate5m unless on («cluster:», job, via«keep:, LABEL») (
+            etcd_server:grpc_responses:rate5m{grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss"}
+            unless on («cluster:», job, via, instance«keep:, LABEL») label_replace(label_join(
+              grpc_server_handled_total{«selector:SELECTOR,»grpc_service="etcdserverpb.KV", grpc_type="unary", grpc_code="OK"}
+            , "was", "", "job"), "job", "", "«cluster:»", ".+")
+          )
       - alert: EtcdServerGRPCErrorBudgetBurn
         expr: |-
           # starts
@@ -897,6 +901,9 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdGRPCErrorBudgetBurn.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
+  - name: etcd-native-requests-trends
+    interval: 1m
+    rules:
       - record: etcd_server:grpc_errors:slow_burn
         expr: |-
           (
@@ -1090,7 +1097,6 @@ groups:
       - alert: EtcdServerDatabaseNearQuota
         expr: |-
           # starts
-          # The file has almost reached the quota.
           max by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
             last_over_time(etcd_mvcc_db_total_size_in_bytes«selector:{SELECTOR}»[3m]) / (last_over_time(etcd_server_quota_backend_bytes«selector:{SELECTOR}»[3m]) > 0) > «limit:db_quota_ratio_critical=0.95»
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
@@ -1119,12 +1125,21 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseNearQuota.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
+      - record: etcd_server:db_fragmented_bytes
+        expr: |-
+          max by («cluster:», job, via, instance, pod, member«keep:, LABEL») (
+            (last_over_time(etcd_mvcc_db_total_size_in_bytes«selector:{SELECTOR}»[5m]) - last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes«selector:{SELECTOR}»[5m]) > 200 * 1024 * 1024)
+            > last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes«selector:{SELECTOR}»[5m])
+          )
       - alert: EtcdServerDatabaseFragmented
         expr: |-
           max by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
-            (last_over_time(etcd_mvcc_db_total_size_in_bytes«selector:{SELECTOR}»[5m]) - last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes«selector:{SELECTOR}»[5m]) > 200 * 1024 * 1024)
-            and 1 - last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes«selector:{SELECTOR}»[5m]) / last_over_time(etcd_mvcc_db_total_size_in_bytes«selector:{SELECTOR}»[5m]) > 0.5
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
+            etcd_server:db_fragmented_bytes
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")) or max by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
+            last_over_time(etcd_mvcc_db_total_size_in_bytes«selector:{SELECTOR}»[5m]) - last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes«selector:{SELECTOR}»[5m])
+            and on («cluster:», job, instance«keep:, LABEL») last_over_time(etcd_server:db_fragmented_bytes[1d])
+            unless resets(etcd_mvcc_db_total_size_in_bytes«selector:{SELECTOR}»[10m]) > 0
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)")) and on («cluster:», via, instance, pod, member«keep:, LABEL») ALERTS{alertname="EtcdServerDatabaseFragmented",alertstate="firing"}
         for: 30m
         labels: {severity: info, origin: native, kind: database_fragmented, type: disk_usage}
         annotations:
@@ -1137,6 +1152,9 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
+      - record: etcd_server:alarms
+        expr: |-
+          sum by («cluster:», job, instance«keep:, LABEL») (etcd_debugging_server_alarms«selector:{SELECTOR}»)
       - record: etcd_server:puts_at_alarm
         expr: |-
           (
@@ -1147,7 +1165,7 @@ groups:
                 sum by («cluster:», job, instance«keep:, LABEL») (etcd_debugging_server_alarms«selector:{SELECTOR}»)
                 unless on («cluster:», job, instance«keep:, LABEL»)
                   sum by («cluster:», job, instance«keep:, LABEL») (etcd_debugging_server_alarms«selector:{SELECTOR}»)
-                  <= max by («cluster:», job, instance«keep:, LABEL») (last_over_time(etcd_server:alarms[1h]))
+                  <= max by («cluster:», job, instance«keep:, LABEL») (last_over_time(etcd_server:alarms[1h] offset 1ms))
               )
             )
             # A restart has reset the number of puts.
@@ -1158,9 +1176,6 @@ groups:
             or max by («cluster:», job, instance«keep:, LABEL») (etcd_mvcc_put_total«selector:{SELECTOR}»)
           )
           and on («cluster:», job, instance«keep:, LABEL») sum by («cluster:», job, instance«keep:, LABEL») (etcd_debugging_server_alarms«selector:{SELECTOR}») > 0
-      - record: etcd_server:alarms
-        expr: |-
-          sum by («cluster:», job, instance«keep:, LABEL») (etcd_debugging_server_alarms«selector:{SELECTOR}»)
       - record: etcd_server:alarm_disarmed
         expr: |-
           (
@@ -1218,6 +1233,7 @@ groups:
             and last_over_time(etcd_debugging_mvcc_keys_total«selector:{SELECTOR}»[5m]) > 2 * last_over_time(etcd_debugging_mvcc_keys_total«selector:{SELECTOR}»[3m] offset 1d)
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
         for: 30m
+        keep_firing_for: 1h
         labels: {severity: info, origin: native, kind: keys_growth, type: disk_usage}
         annotations:
           summary: 'The number of keys in etcd cluster {{ $labels.«cluster:» }} has doubled within a day.'
@@ -1227,27 +1243,6 @@ groups:
           command: etcd-monitor diagnose
           run_on: any etcd host in {{ $labels.«cluster:» }}, as root
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdServerKeysGrowth.md
-          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
-          status_url: /
-      - alert: EtcdServerLeaseExplosion
-        expr: |-
-          max by («cluster:», via«keep:, LABEL») (label_replace(label_join(
-            (
-              last_over_time(etcd_debugging_lease_granted_total«selector:{SELECTOR}»[3m]) - last_over_time(etcd_debugging_lease_revoked_total«selector:{SELECTOR}»[3m])
-              > increase(etcd_debugging_lease_granted_total«selector:{SELECTOR}»[1d]) - increase(etcd_debugging_lease_revoked_total«selector:{SELECTOR}»[1d])
-              or increase(etcd_debugging_lease_granted_total«selector:{SELECTOR}»[1d]) - increase(etcd_debugging_lease_revoked_total«selector:{SELECTOR}»[1d])
-            ) > «limit:leases=100000»
-          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
-        for: 15m
-        labels: {severity: warning, origin: native, kind: lease_explosion, type: resource}
-        annotations:
-          summary: 'Leases are piling up in etcd cluster {{ $labels.«cluster:» }}.'
-          description: >-
-            {{ $labels.«cluster:» }} has at least {{ $value | printf "%.0f" }} leases. Clients may be creating leases without reusing or revoking them.
-          resolved: 'Leases were piling up in etcd cluster {{ $labels.«cluster:» }}.'
-          command: etcd-monitor ctl --local lease list | head -1
-          run_on: any etcd host in {{ $labels.«cluster:» }}, as root
-          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaseExplosion.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
       - alert: EtcdServerDefragRunning
@@ -1261,6 +1256,29 @@ groups:
           description: >-
             {{ or $labels.member $labels.pod $labels.instance }} in {{ $labels.«cluster:» }} will not respond until its defragmentation has finished.
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDefragRunning.md
+          dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /
+  - name: etcd-native-leases
+    interval: 1m
+    rules:
+      - alert: EtcdServerLeaseExplosion
+        expr: |-
+          max by («cluster:», via«keep:, LABEL») (label_replace(label_join(
+            (
+              last_over_time(etcd_debugging_lease_granted_total«selector:{SELECTOR}»[3m]) - last_over_time(etcd_debugging_lease_revoked_total«selector:{SELECTOR}»[3m])
+              or label_replace(increase(etcd_debugging_lease_granted_total«selector:{SELECTOR}»[1d]) - increase(etcd_debugging_lease_revoked_total«selector:{SELECTOR}»[1d]), "across", "restarts", "", "")
+            ) > «limit:leases=100000»
+          , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
+        for: 15m
+        labels: {severity: warning, origin: native, kind: lease_explosion, type: resource}
+        annotations:
+          summary: 'Leases are piling up in etcd cluster {{ $labels.«cluster:» }}.'
+          description: >-
+            {{ $labels.«cluster:» }} has at least {{ $value | printf "%.0f" }} leases. Clients may be creating leases without reusing or revoking them.
+          resolved: 'Leases were piling up in etcd cluster {{ $labels.«cluster:» }}.'
+          command: etcd-monitor ctl --local lease list | head -1
+          run_on: any etcd host in {{ $labels.«cluster:» }}, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdLeaseExplosion.md
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
   - name: etcd-native-growth
@@ -1281,6 +1299,18 @@ groups:
       - record: etcd_server:db_data_burst_ratio
         expr: |-
           etcd_server:db_data_ratio - min_over_time(etcd_server:db_data_ratio[8m])
+      - record: etcd_server:db_data_burst_ratio:max2h
+        expr: |-
+          max_over_time(etcd_server:db_data_burst_ratio[2h])
+      - record: etcd_server:db_data_ratio:max2h
+        expr: |-
+          max_over_time(etcd_server:db_data_ratio[2h])
+      - record: etcd_server:db_data_ratio:min2h
+        expr: |-
+          min_over_time(etcd_server:db_data_ratio[2h])
+      - record: etcd_server:db_data_ratio:min6h
+        expr: |-
+          min_over_time(etcd_server:db_data_ratio[6h])
       - record: etcd_server:db_overflow_ratio
         expr: |-
           (
@@ -1339,10 +1369,10 @@ groups:
                 or (
                   min_over_time(etcd_server:db_overflow_ratio[30m1s]) > 0
                   # Slow growth is ignored if one burst explains it.
-                  unless max_over_time(etcd_server:db_data_burst_ratio[2h])
-                    > 0.9 * (max_over_time(etcd_server:db_data_ratio[2h]) - min_over_time(etcd_server:db_data_ratio[6h]))
+                  unless etcd_server:db_data_burst_ratio:max2h
+                    > 0.9 * (etcd_server:db_data_ratio:max2h - etcd_server:db_data_ratio:min6h)
                   # Below half the quota, it is ignored after any large burst.
-                  unless (max_over_time(etcd_server:db_data_burst_ratio[2h]) > 0.03 and etcd_server:db_data_ratio < 0.5)
+                  unless (etcd_server:db_data_burst_ratio:max2h > 0.03 and etcd_server:db_data_ratio < 0.5)
                 )
               )
               # It does not begin if the file is already full.
@@ -1353,16 +1383,16 @@ groups:
           )
       - record: etcd_server:db_growth_paused
         expr: |-
-          max_over_time(etcd_server:db_data_burst_ratio[5m]) < max_over_time(etcd_server:db_data_burst_ratio[2h]) / 5 and etcd_server:db_file_burst_ratio == 0
+          max_over_time(etcd_server:db_data_burst_ratio[5m]) < etcd_server:db_data_burst_ratio:max2h / 5 and etcd_server:db_file_burst_ratio == 0
       - record: etcd_server:db_growth_undone
         expr: |-
           etcd_server:db_growth_paused
-          and etcd_server:db_data_ratio < 0.9 * max_over_time(etcd_server:db_data_ratio[2h])
-          and etcd_server:db_data_ratio < (min_over_time(etcd_server:db_data_ratio[2h]) + etcd_server:db_file_ratio) / 2
+          and etcd_server:db_data_ratio < 0.9 * etcd_server:db_data_ratio:max2h
+          and etcd_server:db_data_ratio < (etcd_server:db_data_ratio:min2h + etcd_server:db_file_ratio) / 2
           # The quota applies to the file.
           and etcd_server:db_file_ratio <= 0.95
           # Regular batches have been leaving more and more data behind.
-          unless min_over_time(etcd_server:db_data_ratio[2h]) - min_over_time(etcd_server:db_data_ratio[6h]) > (1 - etcd_server:db_data_ratio) / 48
+          unless etcd_server:db_data_ratio:min2h - etcd_server:db_data_ratio:min6h > (1 - etcd_server:db_data_ratio) / 48
       - alert: EtcdServerDatabaseFillingUp
         expr: |-
           min by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
@@ -1395,7 +1425,6 @@ groups:
       - alert: EtcdServerDatabaseFillingUp
         expr: |-
           # starts
-          # The growing file will reach the quota within a quarter of an hour.
           min by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
             etcd_server:db_seconds_left
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
@@ -1424,6 +1453,7 @@ groups:
           dashboard_url: /d/etcd-monitor-native?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /
   - name: etcd-native-resources
+    interval: 1m
     rules:
       - alert: EtcdServerFileDescriptorsNearLimit
         expr: |-
@@ -1579,6 +1609,12 @@ groups:
             and on («cluster:», job, instance«keep:, LABEL») etcd_server_is_leader«selector:{SELECTOR}» == 1
             and on («cluster:», job, instance«keep:, LABEL») etcd_server_id«selector:{SELECTOR}»
           , "was", "", "job"), "job", "", "«cluster:»", ".+"))
+      - record: etcd_server:keys_before
+        expr: |-
+          last_over_time(etcd_server:keys[12h] offset 5m)
+      - record: etcd_server:revision_before
+        expr: |-
+          last_over_time(etcd_server:revision[12h] offset 3m)
       - record: etcd_server:keys_fell
         expr: |-
           max by («cluster:», job, via«keep:, LABEL») (label_replace(label_join(
@@ -1590,17 +1626,17 @@ groups:
                 and on («cluster:», job, instance«keep:, LABEL») etcd_server_id«selector:{SELECTOR}»
               )
               or (
-                last_over_time(etcd_server:keys[12h] offset 5m) - etcd_server:keys
+                etcd_server:keys_before - etcd_server:keys
                 and on («cluster:», job, via«keep:, LABEL») (
                   etcd_server:leader
                   unless on («cluster:», job, via, server_id«keep:, LABEL») last_over_time(etcd_server:leader[12h] offset 5m)
-                  unless on («cluster:», job, via, server_id«keep:, LABEL») last_over_time(etcd_server:revision[12h] offset 5m)
+                  unless on («cluster:», job, via, server_id«keep:, LABEL») etcd_server:revision_before
                 )
               )
             ) >= «limit:keys_fall_min=100»
             and on («cluster:», job, via, instance«keep:, LABEL») (
               (min_over_time(etcd_debugging_mvcc_keys_total«selector:{SELECTOR}»[65m] offset 5m) - etcd_debugging_mvcc_keys_total«selector:{SELECTOR}») / min_over_time(etcd_debugging_mvcc_keys_total«selector:{SELECTOR}»[65m] offset 5m)
-              or (last_over_time(etcd_server:keys[12h] offset 5m) - etcd_server:keys) / last_over_time(etcd_server:keys[12h] offset 5m)
+              or (etcd_server:keys_before - etcd_server:keys) / etcd_server:keys_before
             ) >= «limit:keys_fall_ratio=0.1»
           , "was", "", "job"), "job", "", "«cluster:»", ".+"))
       - alert: EtcdServerKeysFell
@@ -1622,7 +1658,7 @@ groups:
       - record: etcd_server:revision_fell
         expr: |-
           group by («cluster:», job, via«keep:, LABEL») (
-            etcd_server:revision < last_over_time(etcd_server:revision[12h] offset 3m)
+            etcd_server:revision < etcd_server:revision_before
             and on («cluster:», job, via, server_id«keep:, LABEL») etcd_server:leader
           )
       - alert: EtcdServerRevisionWentBack
@@ -1654,7 +1690,6 @@ groups:
       - alert: EtcdServerMemberDataDiffers
         expr: |-
           # starts
-          # The member has applied the same entries as its peers, but has a lower revision.
           group by («cluster:», via, instance, pod, member«keep:, LABEL») (label_replace(label_join(
             etcd_server:data_differs
           , "either", ";", "«cluster:»", "job"), "«cluster:»", "$1", "either", ";(.*)"))
