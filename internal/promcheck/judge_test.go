@@ -290,11 +290,11 @@ func TestJudgeSeries(t *testing.T) {
 			change: func(f *facts) { f.drop(ofNative, "etcd_debugging_server_alarms") },
 		},
 		{name: "no request histogram in etcd 3.5", says: "--metrics=extensive: EtcdWritesSlow", change: func(f *facts) {
-			f.drop(ofExporter, "etcd_monitor_member_request_")
+			f.drop(ofExporter, "etcd_monitor_member_request_duration")
 			f.sets[ofExporter].markers[0].Labels["version"] = "3.5.1"
 		}},
 		{name: "no request histogram in etcd 3.7", codes: "series_missing", change: func(f *facts) {
-			f.drop(ofExporter, "etcd_monitor_member_request_")
+			f.drop(ofExporter, "etcd_monitor_member_request_duration")
 			f.sets[ofExporter].markers[0].Labels["version"] = "3.7.1"
 		}},
 		{name: "one scrape per cluster", change: (*facts).scrapeExporterSeparately},

@@ -12,7 +12,9 @@ groups:
           * on (cluster, job, instance) group_left () sum by (cluster, job, instance) (sum_over_time((
             irate(etcd_monitor_cluster_availability_seconds_total{status!="unobserved"}[5m]) and etcd_monitor_cluster_availability_seconds_total
           )[2m:5s])) * 5 > 0
-          and on (cluster, job, instance) irate(etcd_monitor_cluster_availability_seconds_total{status!="unobserved"}[5m]) > 0
+          and on (cluster, job, instance) (
+            irate(etcd_monitor_cluster_availability_seconds_total{status!="unobserved"}[5m]) > 0 and etcd_monitor_cluster_availability_seconds_total
+          )
 
       - record: etcd_monitor:available_seconds:2m
         expr: >-

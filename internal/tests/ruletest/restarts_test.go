@@ -127,7 +127,7 @@ func TestOnlyCleanRestartsBetweenScrapesAreIgnored(t *testing.T) {
 
 	// The warning needs three hours of history, which would triple the cost of this test.
 	all := slices.DeleteFunc(rulesOf(t, exporterRules), func(r rule) bool {
-		return r.group != "etcd-monitor-probes" && r.group != "etcd-monitor-restarts"
+		return !strings.HasPrefix(r.group, "etcd-monitor-probes") && r.group != "etcd-monitor-restarts"
 	})
 	for i := range all {
 		all[i].Expr = strings.ReplaceAll(all[i].Expr, "offset 3h", "offset 30m")

@@ -128,7 +128,7 @@ func exporterLimitCases() []limitCase {
 	diskLimits := slices.Concat(diskBounds[:13], []float64{0.01, 0.3})
 	syncs := func(labels string, took float64) string {
 		return durationsOf(member+"wal_fsync_duration_seconds", "", diskBounds)(labels, took) +
-			seriesWith(member+"wal_fsync_p99_floor_seconds", "VALUEx8")(labels, took)
+			seriesWith(member+`wal_fsync_p99_floor_seconds instance="a"`, "VALUEx8")(labels, took)
 	}
 	quota := seriesWith(member+"db_size_bytes", "VALUEx8", member+"db_quota_bytes", "1x8")
 	expiry := seriesWith("etcd_monitor_certificate_not_after_timestamp_seconds", "VALUEx8")
