@@ -1210,7 +1210,7 @@
   severity: warning
   kind: watcher_explosion
   interval: 60
-  pending: 4321
+  pending: 4320
   limits: {watchers: 10000}
   inputs:
     - {series: 'etcd_monitor_member_watchers{cluster="prod",instance="a:8080",job="etcd-monitor",member="m1"}', values: '18700+2x'}
