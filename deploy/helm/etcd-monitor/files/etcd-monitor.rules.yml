@@ -245,7 +245,9 @@ groups:
         expr: |-
           group by («cluster:», subject, job, instance«keep:, LABEL») (etcd_monitor:identity and on («cluster:», subject«keep:, LABEL») etcd_monitor:identity == 1) * on («cluster:», job, instance«keep:, LABEL») group_left () sum by («cluster:», job, instance«keep:, LABEL») (sum_over_time((
             irate(etcd_monitor_cluster_availability_seconds_total{status!="unobserved"}[5m]) and etcd_monitor_cluster_availability_seconds_total
-          )[2m:5s])) * 5 > 0 and on («cluster:», job, instance«keep:, LABEL») irate(etcd_monitor_cluster_availability_seconds_total{status!="unobserved"}[5m]) > 0
+          )[2m:5s])) * 5 > 0 and on («cluster:», job, instance«keep:, LABEL») (
+            irate(etcd_monitor_cluster_availability_seconds_total{status!="unobserved"}[5m]) > 0 and etcd_monitor_cluster_availability_seconds_total
+          )
       - record: etcd_monitor:available_seconds:2m
         expr: |-
           group by («cluster:», subject, job, instance«keep:, LABEL») (etcd_monitor:observed_seconds:2m) * on («cluster:», job, instance«keep:, LABEL») group_left () sum by («cluster:», job, instance«keep:, LABEL») (sum_over_time((
@@ -2107,9 +2109,11 @@ groups:
       - alert: EtcdClusterNoLongerObserved
         expr: |-
           (
-            group by («cluster:», job, instance«keep:, LABEL») (etcd_monitor:exporter_missed)
+            # This holds pages, so one lost scrape does not count.
+            group by («cluster:», job, instance«keep:, LABEL») (etcd_monitor:exporter_missed and on («cluster:»«keep:, LABEL») etcd_monitor:unobserved)
             or on («cluster:»«keep:, LABEL») group by («cluster:»«keep:, LABEL») (last_over_time(etcd_monitor_cluster_up[1h]))
-          ) unless on («cluster:»«keep:, LABEL») (etcd_monitor_cluster_up or etcd_monitor_cluster_quorum_unknown)
+          )
+          unless on («cluster:»«keep:, LABEL») (etcd_monitor_cluster_up or etcd_monitor_cluster_quorum_unknown)
         for: 10m
         labels: {severity: warning, origin: exporter, kind: cluster_not_observed, type: monitoring}
         annotations:
