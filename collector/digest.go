@@ -146,8 +146,8 @@ func collectFloors(s *sink, view *fleet.View, peers map[string]string) {
 		floors := view.Usage[m.ID].Floors
 		addOptionalNumber(s, fsyncFloor, floors.WALFsync, m.Label)
 		addOptionalNumber(s, commitFloor, floors.BackendCommit, m.Label)
-		for id, floor := range floors.RoundTrips {
-			s.add(roundTripFloor, floor, m.Label, cmp.Or(peers[id], id))
+		for _, floor := range floors.RoundTrips {
+			s.add(roundTripFloor, floor.Seconds, m.Label, cmp.Or(peers[floor.Peer], floor.Peer))
 		}
 	}
 }

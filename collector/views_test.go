@@ -246,7 +246,8 @@ func (v view) withDigest() view {
 		cluster.DigestValue{Name: cluster.DigestGRPCRequests, Labels: []string{"grpc.health.v1.Health", "Check", "Unknown"}, Value: 4000},
 	)
 	floors := cluster.Floors{
-		WALFsync: cluster.Known(0.003), BackendCommit: cluster.Known(0.012), RoundTrips: map[string]float64{v.Verdict.Members[1].ID.String(): 0.0008},
+		WALFsync: cluster.Known(0.003), BackendCommit: cluster.Known(0.012),
+		RoundTrips: []cluster.RoundTripFloor{{Peer: v.Verdict.Members[1].ID.String(), Seconds: 0.0008}},
 	}
 	writes := cluster.RequestLatencyBetween(nil, d.Histograms[len(d.Histograms)-1])
 	v.Usage = map[cluster.ID]fleet.Usage{v.Verdict.Members[0].ID: {RequestLatencies: []cluster.RequestLatency{writes}, Floors: floors}}

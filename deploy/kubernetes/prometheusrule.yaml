@@ -927,7 +927,7 @@ spec:
               and on (cluster, member) (
                 # The member is listed without a size, or its whole cluster is unseen.
                 last_over_time(etcd_monitor_member_configured[3m]) unless on (cluster, member) etcd_monitor:db_quota_ratio
-                or ALERTS{alertname="EtcdDatabaseNearQuota"} and on (cluster) etcd_monitor:cluster_unseen
+                or ALERTS{alertname="EtcdDatabaseNearQuota",severity="critical"} and on (cluster) etcd_monitor:cluster_unseen
               )
             )
           for: 5m

@@ -11,9 +11,14 @@ import (
 type Floors struct {
 	// These bound the 99th percentile. They are unknown while a member is nearly idle.
 	WALFsync, BackendCommit Opt[float64]
-	// RoundTrips bounds the lower quartile, by the peer's ID. Half of etcd's samples include setting up a connection,
-	// with DNS and TLS, so that is the median of those that measure the network.
-	RoundTrips map[string]float64
+	RoundTrips              []RoundTripFloor
+}
+
+// RoundTripFloor bounds the lower quartile of the round trips to a peer. Half of etcd's samples include setting up a
+// connection, with DNS and TLS, so that is the median of those that measure the network.
+type RoundTripFloor struct {
+	Peer    string // its ID
+	Seconds float64
 }
 
 // minSyncRate is the number of syncs a second below which a percentile would be one of a few samples.
@@ -26,14 +31,14 @@ func FloorsBetween(before, after Digest) Floors {
 		floor, known := QuantileFloor(0.99, syncs).Get()
 		return KnownIf(floor, known && float64(syncs.Count) >= minSyncRate*after.At.Sub(before.At).Seconds())
 	}
-	floors := Floors{WALFsync: ofSyncs(DigestWALFsync), BackendCommit: ofSyncs(DigestBackendCommit), RoundTrips: map[string]float64{}}
+	floors := Floors{WALFsync: ofSyncs(DigestWALFsync), BackendCommit: ofSyncs(DigestBackendCommit)}
 
 	for _, h := range after.Histograms {
 		if h.Name != DigestPeerRoundTrip || len(h.Labels) != 1 {
 			continue
 		}
 		if trips := IncreaseBetween(lists.First(before.Histograms, h.isSameSeries), h); trips.Count > 0 {
-			floors.RoundTrips[h.Labels[0]] = trips.bucketFloor(0.25)
+			floors.RoundTrips = append(floors.RoundTrips, RoundTripFloor{Peer: h.Labels[0], Seconds: trips.bucketFloor(0.25)})
 		}
 	}
 	return floors

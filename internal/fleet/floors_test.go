@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
@@ -29,7 +30,7 @@ func TestFloorsForgetASlowSpellWithinFiveMinutes(t *testing.T) {
 			}})
 
 			commit, isMeasured := floors.BackendCommit.Get()
-			trip := floors.RoundTrips["b"]
+			trip := lists.First(floors.RoundTrips, func(f cluster.RoundTripFloor) bool { return f.Peer == "b" }).Seconds
 			switch {
 			case len(window) > 6, isMeasured != (second > 0), floors.WALFsync.OK:
 				t.Fatalf("every %d s, at %d s: %d digests, %+v", every, second, len(window), floors)

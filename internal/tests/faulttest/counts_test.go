@@ -187,8 +187,8 @@ func floorsOf(digests []cluster.Digest) []float64 {
 		var found cluster.Floors
 		window, found = window.Advance(d)
 		floors[i] = found.WALFsync.Or(found.BackendCommit.Or(math.NaN()))
-		if floor, isOfPeer := found.RoundTrips["peer"]; isOfPeer {
-			floors[i] = floor
+		if len(found.RoundTrips) > 0 {
+			floors[i] = found.RoundTrips[0].Seconds
 		}
 	}
 	return floors

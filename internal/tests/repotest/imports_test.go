@@ -59,7 +59,7 @@ var owners = []owner{
 	{library: "k8s.io", packages: "api/etcd/v1alpha1 internal/run/operator cmd/etcd-monitor-operator", instead: "the configuration that an operator writes"},
 	{library: "github.com/coreos/go-oidc", packages: "internal/httpserver", instead: "internal/httpserver"},
 	{library: "golang.org/x/text", packages: "internal/base/textfile", instead: "internal/base/textfile"},
-	{library: "go.yaml.in/yaml", packages: "internal/config internal/host internal/collect/local internal/run/operator internal/alerting/yamlnode internal/alerting/rulefile internal/alerting/routing internal/alerting/filecheck internal/promcheck internal/testsupport/setups tools/mutate", instead: "what internal/config offers"},
+	{library: "go.yaml.in/yaml", packages: "internal/config internal/host internal/collect/local internal/run/operator internal/alerting/yamlnode internal/alerting/rulefile internal/alerting/testfile tools/rules internal/alerting/routing internal/alerting/filecheck internal/promcheck internal/testsupport/setups tools/mutate", instead: "what internal/config offers"},
 	{library: "go.yaml.in/yaml/v2", packages: "internal/httpserver internal/host", instead: "what internal/config offers"}, // to read files as the toolkit and etcd do
 	{library: "github.com/HdrHistogram/hdrhistogram-go", packages: "benchmark", instead: "what benchmark reports"},
 	{library: "golang.org/x/net/http2", packages: "benchmark/rpc/h2 tools/benchcompare", instead: "net/http"},
