@@ -47,7 +47,7 @@ func (m Manifest) validate() error {
 // the state of its alerts. The chart's prometheusrule.yaml contains the same list.
 var additionalGroups = []string{
 	"availability", "backups", "benchmark", "causes", "duties", "growth", "growth-trends", "identity", "input", "keys", "members",
-	"probes-trends", "raft", "requests-trends", "resources", "restarts", "returns", "thresholds", "writes", "yesterday",
+	"raft", "resources", "restarts", "returns", "thresholds", "writes", "yesterday",
 }
 
 // maxAppliedSize is the maximum size of a PrometheusRule object as JSON, in bytes. kubectl apply stores that

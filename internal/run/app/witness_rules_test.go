@@ -214,7 +214,8 @@ func TestFillingUpAlertTracksGrowthRateChange(t *testing.T) {
 		right = around(float64(w.Latest().GetDbSizeQuota()-w.Latest().GetDbSize()) / growth)
 	})
 
-	_, rule, _ := strings.Cut(readRules(t, currentRules), "alert: EtcdDatabaseFillingUp\n        expr: |-")
+	_, rule, _ := strings.Cut(readRules(t, currentRules), "alert: EtcdDatabaseFillingUp\n")
+	_, rule, _ = strings.Cut(rule, "expr: |-")
 	expression, _, _ := strings.Cut(rule, "labels:")
 	wantNoResult(t, currentRules, scrapes, right.outside(expression))
 }

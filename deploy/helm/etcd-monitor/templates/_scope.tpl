@@ -83,8 +83,8 @@ internal/base/promql/scope.go knows the added matchers by their form.
 
 {{- range .groups }}{{ range .rules }}
 {{- $expr := "" }}
-{{- /* Comment lines are dropped, because the added matchers bring the rules close to the size limit of kubectl apply. */}}
-{{- range regexFindAll $token (regexReplaceAll `(?m)^ *#.*\n` .expr "") -1 }}
+{{- /* Comment lines and indentation are dropped, because the added matchers bring the rules close to the size limit of kubectl apply. */}}
+{{- range regexFindAll $token (regexReplaceAll `(?m)^ *#.*\n|^ +` .expr "") -1 }}
 {{- $parts := splitn "{" 2 . }}
 {{- $name := $parts._0 }}
 {{- $isMetric := or (has $name (list "up" "ALERTS")) (and (contains "_" $name) (regexMatch `^[\w:]+$` $name) (not (hasPrefix "group_" $name))) }}

@@ -7,7 +7,7 @@
 A single PrometheusRule would be too large for kubectl apply. The split is fixed, because moving a group resets the
 state of its alerts. internal/alerting/rulefile/prometheusrule.go has the same list, and a test compares the two.
 */}}
-{{- $additional := list "availability" "backups" "benchmark" "causes" "duties" "growth" "growth-trends" "identity" "input" "keys" "members" "probes-trends" "raft" "requests-trends" "resources" "restarts" "returns" "thresholds" "writes" "yesterday" }}
+{{- $additional := list "availability" "backups" "benchmark" "causes" "duties" "growth" "growth-trends" "identity" "input" "keys" "members" "raft" "resources" "restarts" "returns" "thresholds" "writes" "yesterday" }}
 {{- $bySuffix := dict "" list "-additional" list }}
 {{- range include "etcd-monitor.groups" (dict "root" . "file" "files/etcd-monitor.rules.yml") | fromYamlArray }}
 {{- $suffix := ternary "-additional" "" (has (trimPrefix "etcd-monitor-" .name) $additional) }}
