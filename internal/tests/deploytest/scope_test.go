@@ -81,6 +81,7 @@ func troubles() (series []object) {
 		add(release, instance, "etcd_monitor_build_info", "", present)
 		for name, quorum := range quorums {
 			add(release, instance, "etcd_monitor_cluster_up", fmt.Sprintf("cluster=%q", name), present)
+			add(release, instance, "etcd_monitor_cluster_identity", fmt.Sprintf(`cluster=%q,subject="name"`, name), present)
 			add(release, instance, "etcd_monitor_cluster_has_quorum", fmt.Sprintf("cluster=%q", name), quorum)
 		}
 	}
@@ -89,6 +90,7 @@ func troubles() (series []object) {
 	exporter("kops", "b", "1 0x19", "1 stale", map[string]string{"prod": "1 stale"})
 	add("kops", "a", "etcd_monitor_member_db_size_bytes", `cluster="prod",member="m"`, "99x20")
 	add("kops", "a", "etcd_monitor_member_db_quota_bytes", `cluster="prod",member="m"`, "100x20")
+	add("kops", "a", "etcd_monitor_threshold", `cluster="prod",name="db_quota_ratio_critical"`, "0.95x20")
 	add("kops", "a", "etcd_monitor_config_last_reload_successful", "", never)
 	add("kops", "a", "etcd_monitor_storage_up", "", never)
 	exporter("dead", "c", "1x5 0x14", ends, map[string]string{`prod.*|"$1`: "0x5 stale"})
