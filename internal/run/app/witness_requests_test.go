@@ -128,7 +128,8 @@ func TestRequestLatencySourceDependsOnEtcdVersion(t *testing.T) {
 
 			series := 0
 			for name := range metrics {
-				if strings.HasPrefix(name, "etcd_monitor_member_request_") {
+				// Errors are counted in every release, with or without a source of latencies.
+				if strings.HasPrefix(name, "etcd_monitor_member_request_") && !strings.HasPrefix(name, "etcd_monitor_member_request_errors_total") {
 					series++
 				}
 			}
