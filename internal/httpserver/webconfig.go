@@ -108,7 +108,7 @@ func tlsConfig(c web.TLSConfig) (*tls.Config, error) {
 
 	settings, err := web.ConfigToTLSConfig(&c)
 	if err != nil {
-		return nil, fmt.Errorf("set up TLS with certificate %s and key %s: %w", certFile, keyFile, err)
+		return nil, fmt.Errorf("set up TLS with certificate %s and unencrypted PEM key %s: %w", certFile, keyFile, err)
 	}
 
 	// The toolkit's check of client_allowed_sans panics without a certificate. If one is required, crypto/tls

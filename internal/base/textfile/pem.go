@@ -149,7 +149,7 @@ func KeyPair(cert, key []byte) (tls.Certificate, error) {
 	if key, err = normalisePEM(key); err != nil {
 		return tls.Certificate{}, fmt.Errorf("invalid key file: %w", err)
 	}
-	return tls.X509KeyPair(cert, key)
+	return parseKeyPair(cert, key)
 }
 
 // ReadKeyPair is KeyPair for files.
@@ -162,5 +162,16 @@ func ReadKeyPair(certFile, keyFile string) (tls.Certificate, error) {
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	return tls.X509KeyPair(cert, key)
+	return parseKeyPair(cert, key)
 }
+
+func parseKeyPair(cert, key []byte) (tls.Certificate, error) {
+	pair, err := tls.X509KeyPair(cert, key)
+	if err != nil {
+		return tls.Certificate{}, fmt.Errorf("%s: %w", KeyRequirement, err)
+	}
+	return pair, nil
+}
+
+// KeyRequirement introduces the errors of crypto/tls about a key pair, which show an encrypted key as an ASN.1 error.
+const KeyRequirement = "the certificate needs its own key, as an unencrypted PEM file"

@@ -20,7 +20,7 @@ func TestKeyPairRejectsWrongInput(t *testing.T) {
 		{cert, otherKey, "does not match"},
 		{block("CERTIFICATE"), key, "cannot parse the certificate in PEM block 1: x509: "},
 		{cert + otherKey[:60], key, "cannot parse the PEM block"},
-		{cert, block("ENCRYPTED PRIVATE KEY"), "failed to parse private key"},
+		{cert, block("ENCRYPTED PRIVATE KEY"), "as an unencrypted PEM file: tls: failed to parse private key"},
 		{der(cert), key, "no certificate or key found in PEM format"},
 		{cert, der(key), "invalid key file: no certificate or key found in PEM format"},
 	} {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/host"
 )
 
@@ -42,7 +43,7 @@ func (m *machine) inspectFiles(c *candidate) {
 			if len(c.Files[prefix+"cert-file"].Certificates) == 0 {
 				invalid(prefix+"cert-file", err.Error())
 			} else {
-				invalid(prefix+"key-file", err.Error())
+				invalid(prefix+"key-file", textfile.KeyRequirement+": "+err.Error())
 			}
 		}
 	}
