@@ -64,6 +64,18 @@ func TestRunawayTemplatesAreRejected(t *testing.T) {
 	}
 }
 
+func TestTemplatesThatGrowAValueAreRejected(t *testing.T) {
+	for _, step := range []string{
+		`print $v $v`, `printf "%s%s" $v $v`, `println $v $v`, `html $v $v`, `js $v $v`, `urlquery $v $v`,
+		`join "" (stringSlice $v $v)`, `reReplaceAll ".+" "$0$0" $v`, `reReplaceAll "" $v $v`, `toJson $v`, `base64encode $v`,
+		`list $v $v`, `append (list $v) $v`, `dict "a" $v "b" $v`,
+	} {
+		for _, key := range []string{"text", "html"} {
+			expect(t, checkAlertmanager, inReceiver(key, `{{ $v := "ab" }}{{ range 99 }}{{ $v = `+step+` }}{{ end }}{{ $v }}`), "for the texts that it builds")
+		}
+	}
+}
+
 func TestTemplatesMayUseRouteLabels(t *testing.T) {
 	for _, key := range []string{"text", "html"} {
 		expect(t, checkAlertmanager, inReceiver(key, `{{ routeLabels "team" }}`), "")

@@ -51,12 +51,14 @@ type definedTemplates struct {
 
 // execute expands a receiver's template. Alertmanager's own methods for this take no writer.
 func (d definedTemplates) execute(out io.Writer, source string, isHTML bool, data any) error {
+	functions := new(budget).functions()
+
 	if isHTML {
 		t, err := d.html.Clone()
 		if err != nil {
 			return err
 		}
-		if t, err = t.New("").Option("missingkey=zero").Parse(source); err != nil {
+		if t, err = t.New("").Funcs(functions).Option("missingkey=zero").Parse(source); err != nil {
 			return err
 		}
 		return t.Execute(out, data)
@@ -66,7 +68,7 @@ func (d definedTemplates) execute(out io.Writer, source string, isHTML bool, dat
 	if err != nil {
 		return err
 	}
-	if t, err = t.New("").Option("missingkey=zero").Parse(source); err != nil {
+	if t, err = t.New("").Funcs(functions).Option("missingkey=zero").Parse(source); err != nil {
 		return err
 	}
 	return t.Execute(out, data)
