@@ -6,12 +6,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/alecthomas/kingpin/v2"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cli"
+	"github.com/etcd-monitor/etcd-monitor/internal/config"
 	"github.com/etcd-monitor/etcd-monitor/internal/promcheck"
 )
 
@@ -19,6 +22,7 @@ import (
 type checkPrometheus struct {
 	settings *settings
 	options  promcheck.Options
+	share    []string // the names in --cluster
 	format   string
 	timeout  time.Duration
 }
@@ -37,6 +41,8 @@ func newCheckPrometheus(cmd *kingpin.CmdClause) *checkPrometheus {
 	cli.SetFlag(cmd, &c.timeout, "timeout", "1m", "Timeout for the whole check.", cli.Duration(time.Second)).NoEnvar()
 	cmd.Flag("allow-unchecked", "Do not exit with code 5 if this item cannot be checked: one of "+strings.Join(promcheck.Subjects, ", ")+
 		". Can be repeated.").PlaceHolder("SUBJECT").NoEnvar().EnumsVar(&c.options.AllowUnchecked, promcheck.Subjects...)
+	cmd.Flag("cluster", "Expect only this cluster of the configuration, because other servers scrape the rest. Can be repeated.").
+		PlaceHolder("NAME").NoEnvar().StringsVar(&c.share)
 	addServerFlags(cmd, "Prometheus", &c.options.Prometheus)
 
 	cmd.Flag("alertmanager.url", "Also check the routes and inhibition rules of this Alertmanager.").
@@ -92,6 +98,26 @@ func (c *checkPrometheus) load(ctx context.Context, stderr io.Writer) error {
 	}
 	c.options.Site, c.options.Watchdog = file.Prometheus(), file.WatchdogHasReceiver()
 	c.options.CustomRules, c.options.DataVolumes = file.CustomRules(), file.DataVolumes()
+	if file.HasExplicitEndpoints() {
+		c.options.Clusters = file.Clusters()
+	}
+	return c.narrowToShare()
+}
+
+// narrowToShare drops the clusters that --cluster leaves to other servers.
+func (c *checkPrometheus) narrowToShare() error {
+	if len(c.share) == 0 {
+		return nil
+	}
+
+	configured := lists.Map(c.options.Clusters, func(one config.Cluster) string { return one.Name })
+	for _, name := range c.share {
+		if !slices.Contains(configured, name) {
+			return cli.UsageError(fmt.Errorf("--cluster: --config.file has no cluster %q", name))
+		}
+	}
+
+	c.options.Clusters = lists.Filter(c.options.Clusters, func(one config.Cluster) bool { return slices.Contains(c.share, one.Name) })
 	return nil
 }
 

@@ -43,8 +43,10 @@ func TestCheckPrometheus(t *testing.T) {
 	defer server.Close()
 	secret := filepath.Join(t.TempDir(), "secret")
 	write(t, secret, "s3cret\n")
+	two := filepath.Join(t.TempDir(), "two.yml")
+	write(t, two, "clusters: [{name: east, endpoints: [127.0.0.1:1]}, {name: west, endpoints: [127.0.0.1:2]}]")
 
-	words := strings.NewReplacer("URL", server.URL, "FILE", secret,
+	words := strings.NewReplacer("TWO", "--config.file="+two+" --cluster=west", "URL", server.URL, "FILE", secret,
 		"LOGIN", "--prometheus.username=u --prometheus.tenant=a --prometheus.password-file="+secret,
 		"ALLOW", strings.Join([]string{"", "targets", "rules", "alert-labels", "alertmanagers", "routes"}, " --allow-unchecked="))
 	for line, want := range map[string]struct {
@@ -56,6 +58,8 @@ func TestCheckPrometheus(t *testing.T) {
 		"URL/slow LOGIN --timeout=1s":      {code: 1, says: "--timeout of 1s"},
 		"URL?token=s3cret":                 {code: 2, says: "is not a URL"},
 		"URL --prometheus.cert-file=FILE":  {code: 2, says: "key file must be specified"},
+		"URL --cluster=east":               {code: 2, says: `has no cluster "east"`},
+		"URL LOGIN ALLOW TWO":              {code: 4, says: `cluster="west"`},
 		"URL LOGIN --format=json":          {code: 5, says: `"health": "unknown"`},
 		"URL LOGIN --alertmanager.url=URL": {code: 5, says: "/api/v2/status: HTTP status 401"},
 		"URL LOGIN ALLOW":                  {code: 0, says: "rules: /api/v1/rules: the server does not have"},

@@ -25,7 +25,7 @@ func addCheckRules(check *kingpin.CmdClause) command {
 }
 
 func addCheckAlertmanager(check *kingpin.CmdClause) command {
-	cmd := check.Command("alertmanager", "Check Alertmanager configuration files, including problems that Alertmanager notices only when it sends an alert: missing secret files and failing templates. Run it on the Alertmanager host. "+
+	cmd := check.Command("alertmanager", "Check Alertmanager configuration files, including problems that Alertmanager notices only when it sends an alert: missing secret files, failing templates, and global settings that divert our messages or leak through our receivers. Run it on the Alertmanager host. "+
 		"To check the other values, also run amtool check-config.")
 	return fileCheckCommand(cmd, func(file string) ([]error, error) {
 		warnings, err := filecheck.Alertmanager(file)

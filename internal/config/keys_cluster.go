@@ -11,7 +11,7 @@ import (
 // clusterKeys configure one cluster. They appear under etcd and in each element of clusters.
 var clusterKeys = []key{
 	{
-		path: "name", kind: kindText, def: "default", check: clusterName, flag: "cluster.name",
+		path: "name", kind: kindText, def: DefaultName, check: clusterName, flag: "cluster.name",
 		doc: "Name of the cluster, exported in the `cluster` label by default. Names must be unique. History is stored under this name.",
 	},
 	{path: "endpoints", kind: kindList, def: DefaultEndpoint, flag: "endpoints", etcdctl: "ETCDCTL_ENDPOINTS", doc: "Client endpoints, as `host:port` or as http or https URLs. One is enough: the other members are discovered."},
@@ -96,6 +96,10 @@ var clusterKeys = []key{
 		doc: "Location of the cluster's backups, which can come from any tool: a directory, a pattern like `/backups/east-*`, " +
 			"or an address in an object store like `s3://bucket/east`. It is checked every minute.",
 	},
+	{
+		path: "scheduled_defrag", kind: kindBool, def: "false",
+		doc: "Whether [a job](operations.md#on-a-schedule) defragments the cluster. If it stops doing so, EtcdDefragOverdue fires.",
+	},
 	{path: "thresholds", kind: kindSection, doc: "Thresholds for this cluster. They override `monitoring.thresholds` and have the same keys."},
 }
 
@@ -111,3 +115,6 @@ func clusterThresholdKeys() []key {
 
 // DefaultEndpoint is the endpoint to use if none is configured.
 const DefaultEndpoint = "localhost:2379"
+
+// DefaultName is the name of a cluster that the user has not named.
+const DefaultName = "default"

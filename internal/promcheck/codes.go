@@ -27,6 +27,7 @@ const (
 	codeExporterTakenForEtcd Code = "exporter_taken_for_etcd"
 
 	codeNoSeries           Code = "no_series"
+	codeClusterNotScraped  Code = "cluster_not_scraped"
 	codeClusterUnreachable Code = "cluster_unreachable"
 	codeSeriesMissing      Code = "series_missing"
 	codeSeriesUneven       Code = "series_uneven"
@@ -51,6 +52,7 @@ const (
 	codePagesMutedAtTimes        Code = "pages_muted_at_times"
 	codePagesDelayed             Code = "pages_delayed"
 	codePagesGrouped             Code = "pages_grouped"
+	codeGlobalConflict           Code = "global_conflict"
 	codeTemplatesMissing         Code = "templates_missing"
 	codeTelegramDefaultMessage   Code = "telegram_default_message"
 	codeHelperAlertsSent         Code = "helper_alerts_sent"

@@ -31,6 +31,8 @@ type Options struct {
 	Prometheus   Server
 	Alertmanager Server // routes are not checked if its URL is empty
 	Site         promql.Site
+	// Clusters lists the configured clusters that this Prometheus must scrape.
+	Clusters []config.Cluster
 	// Watchdog is true if the watchdog alert has a receiver. That alert must then be loaded even if no other
 	// helper alert is.
 	Watchdog bool
@@ -55,6 +57,7 @@ func Check(ctx context.Context, o Options) (Report, error) {
 	}
 
 	f.watchdog = o.Watchdog
+	f.expectClusters(o.Clusters)
 	if err := f.collect(ctx, o); err != nil {
 		return Report{}, err
 	}

@@ -64,7 +64,7 @@ func (f *facts) collectAlertmanager(ctx context.Context, c *client, p *prometheu
 		return
 	}
 
-	f.routing = new(answerOf(parseRouting(status.Config.Original)))
+	f.routing = new(answerOf(parseRunningRouting(status.Config.Original)))
 	f.alertmanagerURL = c.base
 	f.alertmanager = serverState{version: answerOf(status.VersionInfo.Version, nil), reloadFailed: answerOf(c.reloadFailed(ctx))}
 	f.silences = answerOf(c.silences(ctx))

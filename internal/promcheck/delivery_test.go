@@ -338,7 +338,14 @@ scrape_configs: [{job_name: %s, label_value_length_limit: %d}]`, global, job, ow
 			f.loaded("EtcdQuorumLost").interval = model.Duration(3 * time.Minute)
 		}},
 
-		{name: "the mixin", codes: "exporter_taken_for_etcd", change: foreignRule("etcdMembersDown", `up{job=~"ex.*"} == 0`)},
+		{name: "a rule for every etcd", codes: "exporter_taken_for_etcd", says: "Quorum reads", change: inTurn(
+			foreignRule("Quorum", `count(up{job=~".*etcd.*"} == 1) < 2`),
+			func(f *facts) {
+				f.up.value.likelyEtcd = []sample{{labels{"job": "etcd-monitor", "instance": "a"}, 1}}
+				f.up.value.recentlySeen = append(f.up.value.recentlySeen, f.up.value.likelyEtcd...)
+				f.sets[ofExporter].presentInputs[buildInfo] = f.up.value.likelyEtcd
+			},
+		)},
 		{name: "the mixin, for etcd", change: foreignRule("etcdMembersDown", `up{job="native"} == 0 or etcd_server_id`)},
 	})
 }

@@ -24,6 +24,8 @@ type facts struct {
 	sets []*setFacts
 	// volumes is nil if no cluster has a data volume. Otherwise its rule set is the last of sets.
 	volumes *volumeFacts
+	// configured has the name and the kept labels of each cluster that this Prometheus must scrape.
+	configured []labels
 	// watchdog is true if the watchdog alert (the dead man's switch) has a receiver.
 	watchdog bool
 

@@ -77,6 +77,7 @@ var inputExceptions = []inputException{
 	{prefixes: "etcd_monitor_cluster_hash_", prerequisite: "the hash collector"},
 	{prefixes: "etcd_monitor_certificate_", prerequisite: "TLS"},
 	{prefixes: "etcd_monitor_snapshot", prerequisite: "backups"},
+	{prefixes: "etcd_monitor_member_defrag_due", prerequisite: "a scheduled defragmentation"},
 	{prefixes: "etcd_monitor_census_", prerequisite: "a census"},
 	{prefixes: "etcd_monitor_benchmark_ push_", prerequisite: "benchmarks"},
 	{prefixes: "etcd_monitor_storage_", prerequisite: "history in a database"},

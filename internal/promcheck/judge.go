@@ -49,9 +49,11 @@ func runJudgement(f *facts, allowUnchecked []string) *judgement {
 	j.judgeServers()
 	j.judgeIntervals()
 	j.judgeTargets()
-	for _, set := range j.judgeRules() {
+	used := j.judgeRules()
+	for _, set := range used {
 		j.judgeSeries(set)
 	}
+	j.judgeConfiguredClusters(used)
 	j.judgeVolumes()
 	j.judgeCoverage()
 	j.judgeLabels()

@@ -46,6 +46,7 @@ func (j *judgement) judgeDelivery() {
 		j.judgeRoutes()
 		j.judgeGrouping()
 		j.judgeTurnedOff()
+		j.judgeGlobalConflicts()
 		j.judgeTemplates()
 		j.judgeTelegram()
 		j.judgeHelperAlerts()

@@ -9,6 +9,13 @@ import (
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 )
 
+// judgeGlobalConflicts reports global settings that lose the messages of our receivers, or leak through them.
+func (j *judgement) judgeGlobalConflicts() {
+	for _, c := range j.routing.value.conflicts {
+		j.addFinding(Finding{Code: codeGlobalConflict, Severity: cluster.Critical, Text: c.Harm, Advice: c.Remedy}, sanitize(c.Receiver))
+	}
+}
+
 // judgeTemplates reports receivers of bundled alerts that call templates which Alertmanager may lack. It accepts such
 // a configuration, and fails only when it sends.
 func (j *judgement) judgeTemplates() {

@@ -9,7 +9,6 @@ import (
 
 	"github.com/prometheus/common/model"
 
-	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
@@ -100,7 +99,7 @@ func (j *judgement) judgeIntervals() {
 		}
 	}
 
-	ours, exporters := targetAddressSet(slices.Concat(j.ourTargets(), j.up.value.recentlySeen)), targetAddressSet(j.exporters())
+	ours, exporters := targetAddressSet(slices.Concat(j.ourTargets(), j.up.value.recentlySeen)), targetAddressSet(j.targetsOf(rules.Exporter))
 	listed := filter(j.targets.value, func(t target) bool {
 		// With a long scrape interval, an exporter may have no series yet, so also recognise it by its job name.
 		awaited := t.Health != "up" && strings.HasSuffix(t.Labels["job"], "etcd-monitor")
@@ -173,32 +172,8 @@ func (j *judgement) judgeLabelLimit(exporter target) {
 	}
 }
 
-// exporters returns the `up` series of the etcd-monitor targets.
-func (j *judgement) exporters() []sample {
-	known := targetAddressSet(j.sets[slices.Index(rules.Names, rules.Exporter)].markers)
+// targetsOf returns the `up` series of the targets in which a rule set finds its clusters.
+func (j *judgement) targetsOf(set string) []sample {
+	known := targetAddressSet(j.sets[slices.Index(rules.Names, set)].markers)
 	return filter(j.ourTargets(), func(s sample) bool { return known[s.Labels.address()] })
-}
-
-// judgeForeignRules reports etcd mixin alerts that mistake the exporter for an etcd member because of its job name.
-func (j *judgement) judgeForeignRules() {
-	exporters := j.exporters()
-	for _, l := range j.rules.value {
-		if l.Name != "etcdMembersDown" && l.Name != "etcdInsufficientMembers" {
-			continue
-		}
-		query, err := promql.Parse(l.Query)
-		if err != nil {
-			continue
-		}
-
-		for _, up := range exporters {
-			if slices.ContainsFunc(query.Selectors(), func(s promql.Selector) bool { return s.Reads(up.Labels) }) {
-				j.addFinding(Finding{
-					Code: codeExporterTakenForEtcd, Severity: cluster.Warning,
-					Text:   "Third-party alerts mistake the exporter for an etcd member, so they report an etcd outage when the exporter stops.",
-					Advice: "Give the exporter's job a name without \"etcd\", or remove these alerts, because the bundled rules replace them.",
-				}, l.Name+" reads "+up.Labels.only("job").String())
-			}
-		}
-	}
 }

@@ -10,7 +10,9 @@ import (
 	"github.com/prometheus/alertmanager/matcher/compat"
 	match "github.com/prometheus/alertmanager/pkg/labels"
 	"github.com/prometheus/common/model"
+	"go.yaml.in/yaml/v4"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/alerting/filecheck"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/rules"
 )
@@ -31,6 +33,8 @@ type routing struct {
 	Templates   []string
 	Times       []namedTimeInterval `yaml:"time_intervals"`
 	MuteTimes   []namedTimeInterval `yaml:"mute_time_intervals"`
+
+	conflicts []filecheck.GlobalConflict // set only for a running Alertmanager
 }
 
 type route struct {
@@ -78,6 +82,21 @@ func parseRouting(text string) (routing, error) {
 	if r.Route == nil {
 		return routing{}, errors.New("the server reports no routes")
 	}
+	return r, nil
+}
+
+// parseRunningRouting is like parseRouting, for the configuration that a running Alertmanager reports.
+func parseRunningRouting(text string) (routing, error) {
+	r, err := parseRouting(text)
+	if err != nil {
+		return routing{}, err
+	}
+
+	var doc yaml.Node
+	if err := parseYAML(text, &doc); err != nil {
+		return routing{}, err
+	}
+	r.conflicts = filecheck.RunningConflicts(doc.Content[0])
 	return r, nil
 }
 

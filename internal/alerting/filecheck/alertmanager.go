@@ -16,8 +16,8 @@ import (
 )
 
 // Alertmanager checks an Alertmanager configuration. It finds common errors that Alertmanager rejects at
-// startup, and those that would not surface until the first alert: missing secret files, and undefined or
-// failing templates. It reads the files that the configuration refers to, so run it on Alertmanager's host.
+// startup, and those that would not surface until the first alert: missing secret files, undefined or failing
+// templates, and global settings that harm our receivers. It reads the files that the configuration refers to, so run it on Alertmanager's host.
 // The returned error is a config.Problems, and the warnings are about Slack and email. It reads the file only
 // once, because that may be a pipe.
 func Alertmanager(file string) (warnings config.Problems, _ error) {
@@ -76,6 +76,7 @@ func (c *amChecker) check(top *yaml.Node) {
 	yamlnode.Walk(top, yaml.ScalarNode, "", "", c.checkSetting)
 	yamlnode.Walk(top, yaml.ScalarNode, "", "", c.checkSecretFile)
 	yamlnode.Walk(top, yaml.MappingNode, "", "", c.checkHTTPConfig)
+	c.checkGlobalConflicts(top)
 	c.checkTemplates(top)
 }
 

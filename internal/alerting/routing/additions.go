@@ -18,7 +18,9 @@ const namePrefix = "etcd-"
 
 const additionsHeader = `# What an existing Alertmanager needs for etcd-monitor's alerts. Add each entry to the list of
 # the same name in your file, and put the route before your own. None of it touches other alerts.
-# Only the inhibit_rules are optional. They mute warnings that follow from another alert, and never a page.`
+# Only the inhibit_rules are optional. They mute warnings that follow from another alert, and never a page.
+# Then run "etcd-monitor check alertmanager FILE": the receivers inherit your global section, in which
+# slack_app_token diverts their messages, and a login is sent to their servers.`
 
 const inhibitionsHeader = `# Optional: add these to the inhibit_rules of your Alertmanager. They mute those warnings of
 # etcd-monitor that follow from another of its alerts, and never a page or other alerts.`
@@ -36,9 +38,7 @@ func (d *Delivery) Additions(templates string) ([]byte, error) {
 
 	receivers := yamlnode.Get(top, "receivers")
 	for _, receiver := range receivers.Content {
-		if !slices.Contains(d.alerts.CustomRoutes().Defined, yamlnode.Text(receiver, "name")) {
-			detachFromGlobal(receiver, yamlnode.Get(top, "global"))
-		}
+		detachFromGlobal(receiver, yamlnode.Get(top, "global"))
 		prefixName(receiver, "name")
 	}
 
@@ -88,27 +88,43 @@ func prefixName(n *yaml.Node, key string) {
 	}
 }
 
-// detachFromGlobal makes a bundled receiver independent of the global section in the user's file.
+// detachFromGlobal gives a receiver what it takes from the global section of our own configuration, and keeps it
+// from taking the site's settings instead. What cannot be overridden is reported by package filecheck.
 func detachFromGlobal(receiver, global *yaml.Node) {
-	for _, email := range yamlnode.Items(yamlnode.Get(receiver, "email_configs")) {
-		if yamlnode.Get(email, "require_tls") == nil {
-			yamlnode.Set(email, "require_tls", true) // Set explicitly, as the user's global section may turn it off.
+	for _, email := range yamlnode.Present(yamlnode.Get(receiver, "email_configs")) {
+		usesOurRelay := yamlnode.Text(email, "smarthost") == ""
+		inheritGlobal(global, "smtp_", email)
+
+		if usesOurRelay && yamlnode.Get(email, "require_tls") == nil {
+			yamlnode.Set(email, "require_tls", true)
+		}
+		// An identity that equals the user name means the same as none (RFC 4616, section 2).
+		if username := yamlnode.Text(email, "auth_username"); username != "" && yamlnode.Get(email, "auth_identity") == nil {
+			yamlnode.Set(email, "auth_identity", username)
 		}
 	}
-	inheritGlobal(global, "smtp_", yamlnode.Get(receiver, "email_configs"))
-	inheritGlobal(global, "slack_", yamlnode.Get(receiver, "slack_configs"))
+
+	for _, slack := range yamlnode.Present(yamlnode.Get(receiver, "slack_configs")) {
+		if !hasSetting(slack, "app_token") {
+			inheritGlobal(global, "slack_", slack)
+		}
+	}
 }
 
-// inheritGlobal copies a channel's global settings into each of its receiver configs, because the global
-// section of the user's file is left unchanged. The keys lose the channel prefix, so smtp_from becomes from.
-func inheritGlobal(global *yaml.Node, channel string, configs *yaml.Node) {
-	for _, config := range yamlnode.Items(configs) {
-		yamlnode.Each(global, "", func(key, value *yaml.Node, _ string) {
-			if name, ok := strings.CutPrefix(key.Value, channel); ok {
-				yamlnode.Set(config, name, value)
-			}
-		})
-	}
+// inheritGlobal copies the global settings of a channel that an entry of a receiver lacks. The keys lose their prefix,
+// so smtp_from becomes from.
+func inheritGlobal(global *yaml.Node, prefix string, entry *yaml.Node) {
+	yamlnode.Each(global, "", func(key, value *yaml.Node, _ string) {
+		if name, ok := strings.CutPrefix(key.Value, prefix); ok && !hasSetting(entry, name) {
+			yamlnode.Set(entry, name, value)
+		}
+	})
+}
+
+// hasSetting treats a secret and its file as one setting.
+func hasSetting(entry *yaml.Node, key string) bool {
+	key = strings.TrimSuffix(key, "_file")
+	return yamlnode.Text(entry, key) != "" || yamlnode.Text(entry, key+"_file") != ""
 }
 
 func matchersNode(all ...string) *yaml.Node {

@@ -43,6 +43,7 @@ func (d *Delivery) AdditionsWithoutChannel(templates string, hasHelpers bool) ([
 	for _, receiver := range yamlnode.Items(yamlnode.Get(top, "receivers")) {
 		name := yamlnode.Text(receiver, "name")
 		if slices.Contains(used, name) || name == "watchdog" || name == "nobody" && hasHelpers {
+			detachFromGlobal(receiver, yamlnode.Get(top, "global"))
 			prefixName(receiver, "name")
 			receivers.Content = append(receivers.Content, receiver)
 		}

@@ -69,7 +69,9 @@ func (r *renderer) addCustomDefinitions(messages map[string]*yaml.Node) {
 func (r *renderer) confineMailSettings(bundled []*yaml.Node) {
 	global := yamlnode.Get(r.root, "global")
 	for _, receiver := range bundled {
-		inheritGlobal(global, "smtp_", yamlnode.Get(receiver, "email_configs"))
+		for _, email := range yamlnode.Items(yamlnode.Get(receiver, "email_configs")) {
+			inheritGlobal(global, "smtp_", email)
+		}
 	}
 	yamlnode.Drop(global, "smtp_auth_username", "smtp_auth_password_file", "smtp_require_tls")
 }

@@ -178,7 +178,7 @@ routes:
 receivers:
   - name: dba
     email_configs:
-      - &mail {to: a@example.com, smarthost: "relay:25", require_tls: false, text: '{{ .CommonLabels.cluster }}'}
+      - &mail {to: a@example.com, from: o@example.com, smarthost: "relay:25", require_tls: false, text: '{{ .CommonLabels.cluster }}'}
       - {<<: *mail, to: b@example.com}
       - *mail
     slack_configs: [{api_url_file: /own, text: Ours}]

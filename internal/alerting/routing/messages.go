@@ -17,8 +17,9 @@ var bodyKeys = map[string][]string{
 	"email_configs":     {"text", "html"},
 }
 
-// telegramMessage is plain text, which Alertmanager truncates. It replaces a long message with markup by an error.
-const telegramMessage = `{{ template "etcd.title" . }}` + "\n\n" + `{{ template "etcd.chat.text" . }}`
+// TelegramMessage is sent as plain text, which Alertmanager truncates. It replaces a long message with markup by an
+// error. The Prometheus Operator cannot ask for plain text, so the message must also fit as HTML.
+const TelegramMessage = `{{ template "etcd.title" . }}` + "\n\n" + `{{ template "etcd.chat.text" . }}`
 
 // addressKeys are the settings of the bundled receivers that say who sends and who receives. All others are the message.
 var addressKeys = []string{"channel", "username", "routing_key_file", "to"}
@@ -56,7 +57,7 @@ func addMessages(receiver *yaml.Node, messages map[string]*yaml.Node) {
 
 	for _, entry := range yamlnode.Present(yamlnode.Get(receiver, "telegram_configs")) {
 		if yamlnode.Text(entry, "message") == "" {
-			yamlnode.Set(entry, "message", telegramMessage)
+			yamlnode.Set(entry, "message", TelegramMessage)
 			yamlnode.Set(entry, "parse_mode", "")
 		}
 	}

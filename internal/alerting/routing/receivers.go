@@ -2,6 +2,8 @@ package routing
 
 import (
 	"maps"
+	"net"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -81,12 +83,21 @@ func (r *renderer) webhookReceivers(bundled *yaml.Node) []*yaml.Node {
 		yamlnode.Set(c, "url", strings.TrimSuffix(r.opts.ConsoleURL, "/")+"/api/v1/alerts/webhook")
 		if file := r.alerts.Console.TokenFile; file != "" {
 			yamlnode.Set(yamlnode.Get(yamlnode.Get(c, "http_config"), "authorization"), "credentials_file", file)
+		} else if isLocalHTTP(r.opts.ConsoleURL) {
+			// An inherited proxy would deliver to its own host.
+			yamlnode.Set(c, "http_config", yamlnode.Mapping())
 		} else {
 			yamlnode.Drop(c, "http_config")
 		}
 		made = append(made, n)
 	}
 	return made
+}
+
+// isLocalHTTP reports whether a URL needs neither a proxy nor a CA.
+func isLocalHTTP(address string) bool {
+	u, err := url.Parse(address)
+	return err == nil && u.Scheme == "http" && (u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback())
 }
 
 // authorizationKey is the configuration key of the webhook's login.
