@@ -64,6 +64,8 @@ etcd:
   # Location of the cluster's backups, to get a warning when they are too old: a directory,
   # a pattern, or an address in an object store such as s3://bucket/prefix.
   #backups: /var/lib/etcd-backup
+  # Whether a timer or a CronJob defragments the cluster, to get a warning when it stops.
+  #scheduled_defrag: true
   # Thresholds for this cluster, overriding monitoring.thresholds.
   #thresholds:
   #  max_latency_ms: 50

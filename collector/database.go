@@ -21,9 +21,12 @@ var (
 			"With regular compactions, growth is measured from one compaction to the next.", "cluster", "member")
 	dbSecondsToQuota = gauge("etcd_monitor_member_db_seconds_to_quota",
 		"Time until the database file reaches its quota at the current growth rate; +Inf if it is not growing, 0 if it has reached the quota.", "cluster", "member")
+	defragDue = gauge("etcd_monitor_member_defrag_due",
+		"Whether the member meets the conditions in maintenance.defragment, apart from the hours. "+
+			"Absent for learners, and unless the cluster has scheduled_defrag.", "cluster", "member")
 )
 
-var databaseFamilies = []*family{dbSize, dbInUse, dbQuota, dbGrowth, dbInUseGrowth, dbSecondsToQuota}
+var databaseFamilies = []*family{dbSize, dbInUse, dbQuota, dbGrowth, dbInUseGrowth, dbSecondsToQuota, defragDue}
 
 func collectDatabase(s *sink, view *fleet.View) {
 	for m := range view.Verdict.EachMember {
@@ -36,6 +39,10 @@ func collectDatabase(s *sink, view *fleet.View) {
 		if quotaKnown {
 			s.add(dbQuota, quota.Bytes, m.Label, quota.Source)
 		}
+		if due, known := isDefragDue(view, m).Get(); known {
+			s.add(defragDue, boolToFloat(due), m.Label)
+		}
+
 		growth, ok := view.Growth[m.ID]
 		if !ok {
 			continue
@@ -46,4 +53,22 @@ func collectDatabase(s *sink, view *fleet.View) {
 			s.add(dbSecondsToQuota, cluster.SecondsToQuota(size, quota.Bytes, growth), m.Label)
 		}
 	}
+}
+
+// leastDueGain is the least free space for which a defragmentation counts as due, in bytes. A few pages are free even
+// after one, so with min_gain 0 it would be due for ever.
+const leastDueGain = 1 << 20
+
+func isDefragDue(view *fleet.View, m *cluster.Member) cluster.Opt[bool] {
+	size, sizeKnown := m.Status.DBSize.Get()
+	used, usedKnown := m.Status.DBInUse.Get()
+	if !view.Config.ScheduledDefrag || m.Learner || !sizeKnown || !usedKnown {
+		return cluster.Opt[bool]{}
+	}
+
+	// If the quota is needed but unknown, the job fails, so the free space alone decides.
+	conditions := view.Config.Defragment
+	quota, quotaKnown := view.Quotas[m.ID]
+	isSmall := quotaKnown && float64(size)/quota.Bytes < conditions.MinQuotaShare
+	return cluster.Known(size-used >= max(conditions.MinGain, leastDueGain) && !isSmall)
 }

@@ -174,6 +174,7 @@ func (v view) withHistory() view {
 	v.Hash = &fleet.HashReport{At: roundStart, Hashes: hashes, Mismatch: cluster.Diverged(hashes)}
 	v.Rejected = []store.Rejected{{Member: "m3", Field: "dbSize", Count: 2}}
 	never := time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC)
+	v.Config.ScheduledDefrag = true
 	v.Backups = &fleet.Backups{
 		OK: true, Proof: true,
 		Count: 3, Last: roundStart.Add(-time.Hour), Size: 48 << 20, CountProven: 2, Proven: roundStart.Add(-25 * time.Hour),

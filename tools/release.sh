@@ -102,8 +102,8 @@ packages() {
   out=$(cd "$1" && pwd)
   nfpm=$(tools/build.sh nfpm)
 
-  cp deploy/package/* deploy/systemd/etcd-backup.timer "$work"
-  for name in etcd-monitor.service etcd-backup.service; do
+  cp deploy/package/* deploy/systemd/*.timer "$work"
+  for name in etcd-monitor.service etcd-backup.service etcd-monitor-defrag.service; do
     unit "$name" >"$work/$name"
   done
   readdress "$work"

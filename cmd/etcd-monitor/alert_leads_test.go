@@ -73,6 +73,7 @@ var leads = map[string]lead{
 	"EtcdDatabaseNearQuota database_too_large":          {finding: check.DatabaseTooLarge},
 	"EtcdDatabaseResourceLarge database_resource_large": {runs: "ctl census"},
 	"EtcdDatabaseFragmented database_fragmented":        {runs: "ctl defrag --dry-run"},
+	"EtcdDefragOverdue defrag_overdue":                  {runs: "ctl defrag --dry-run"},
 	"EtcdCompactionStalled compaction_stalled":          {finding: check.CompactionStopped},
 	"EtcdDatabaseFillingUp database_filling_up":         {runs: "ctl census --live"},
 

@@ -90,7 +90,7 @@ func (f *lineFinder) inScript(b block) []shownLine {
 
 	for _, m := range unitFlags.FindAllStringSubmatch(text, -1) {
 		words := append([]string{"etcd-monitor"}, argumentsIn(m[1])...)
-		if strings.Contains(b.where+text, "etcd-backup") {
+		if strings.Contains(b.where+text, "etcd-backup") || strings.Contains(b.where, "etcd-monitor-defrag") {
 			words = slices.Concat(words[:1], []string{"ctl"}, words[1:], []string{"snapshot", "save", "DIR"})
 		}
 		lines = append(lines, shownLine{b.where, words, true})

@@ -20,10 +20,11 @@ var foreignFlags = []string{
 	"persistence.file",   // Pushgateway
 	"conns", "fdatasync", // etcd's benchmark, fio
 	"rules.alert.for-grace-period", "storage.tsdb.retention.time", // Prometheus
-	"enable-feature",                                                       // Alertmanager
-	"force-confold",                                                        // dpkg
-	"no-block",                                                             // systemctl
-	"next-cluster-version-compatible",                                      // etcd 3.4
+	"enable-feature",                                                                                                // Alertmanager
+	"force-confold",                                                                                                 // dpkg
+	"no-block",                                                                                                      // systemctl
+	"next-cluster-version-compatible",                                                                               // etcd 3.4
+	"defrag-rule", "etcd-storage-quota-bytes", "wait-between-defrags", "move-leader", "compaction", "auto-disalarm", // etcd-defrag
 	"enable-v2",                                                            // etcd up to 3.5
 	"set", "set-file", "values", "reuse-values", "reset-then-reuse-values", // helm
 	"from-file", "context", "delete-emptydir-data", // kubectl

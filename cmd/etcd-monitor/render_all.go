@@ -96,7 +96,7 @@ func (r *renderAll) bundle(ctx context.Context, stderr io.Writer) (b bundle.Bund
 	if b.Rules, err = r.rules.options(b.Config, configFile); err != nil {
 		return b, err
 	}
-	printCustomRuleNotes(stderr, b.Config, b.RuleSets()...)
+	printRuleNotes(stderr, b.Config, b.RuleSets()...)
 
 	b.Exporter = exporterURL(b.Config)
 	routes, err := explainCustomRoutes(b.Config, !b.HasChannels())

@@ -108,7 +108,7 @@ func ruleSetCommand(cmd *kingpin.CmdClause, runbooks *string, format func(set ru
 			s.Print(stderr, config.NativeLimitNotes(c))
 			printDataVolumeNote(stderr, c, cmd.FullCommand())
 		}
-		printCustomRuleNotes(stderr, c, *name)
+		printRuleNotes(stderr, c, *name)
 		o = o.WithWarnings(func(text string) { fmt.Fprintln(stderr, cli.WarningPrefix+text) })
 		return format(ruleSet{name: *name, options: o, config: c}, stderr)
 	})
@@ -123,9 +123,13 @@ func printDataVolumeNote(stderr io.Writer, c *config.File, command string) {
 	}
 }
 
-func printCustomRuleNotes(stderr io.Writer, c *config.File, sets ...string) {
+// printRuleNotes says where the rendered rules may differ from what the configuration seems to ask for.
+func printRuleNotes(stderr io.Writer, c *config.File, sets ...string) {
 	for _, note := range config.CustomRuleNotes(c, sets...) {
 		fmt.Fprintln(stderr, "etcd-monitor: "+note)
+	}
+	for _, name := range c.UnkeptLabels() {
+		fmt.Fprintf(stderr, "etcd-monitor: the clusters' label %s reaches no alert: to route by it, add it to prometheus.keep_labels\n", name)
 	}
 }
 

@@ -19,6 +19,8 @@ contents:
   - {src: etcd-monitor.service, dst: /usr/lib/systemd/system/etcd-monitor.service}
   - {src: etcd-backup.service, dst: /usr/lib/systemd/system/etcd-backup.service}
   - {src: etcd-backup.timer, dst: /usr/lib/systemd/system/etcd-backup.timer}
+  - {src: etcd-monitor-defrag.service, dst: /usr/lib/systemd/system/etcd-monitor-defrag.service}
+  - {src: etcd-monitor-defrag.timer, dst: /usr/lib/systemd/system/etcd-monitor-defrag.timer}
   - {dst: /etc/etcd-monitor, type: dir, file_info: {mode: 0755}}
   # The file may come to hold a password.
   - src: etcd-monitor.yml

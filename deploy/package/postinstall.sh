@@ -2,7 +2,8 @@
 # A fresh installation does not start the service, which has no cluster configured yet and would open a port.
 set -e
 
-for file in /usr/local/bin/etcd-monitor /etc/systemd/system/etcd-monitor.service /etc/systemd/system/etcd-backup.service; do
+for file in /usr/local/bin/etcd-monitor /etc/systemd/system/etcd-monitor.service /etc/systemd/system/etcd-backup.service \
+  /etc/systemd/system/etcd-monitor-defrag.service; do
   # Ignore symbolic links, which systemd uses to mask units.
   if [ -f "$file" ] && [ ! -L "$file" ]; then
     echo "etcd-monitor: $file is used instead of the file of this package. Remove it, unless you want that." >&2
@@ -35,9 +36,9 @@ check_config() {
 if [ -d /run/systemd/system ]; then
   systemctl daemon-reload
 
-  # Each backup starts the new version, so it cannot be held back as the exporter can.
-  if systemctl --quiet is-active etcd-backup.timer && ! problems=$(/usr/bin/etcd-monitor check config /etc/etcd-monitor/etcd-monitor.yml 2>&1); then
-    printf '%s\n' "$problems" "etcd-monitor: BACKUPS that read this file may fail until you correct it." >&2
+  # Each job starts the new version, so it cannot be held back as the exporter can.
+  if systemctl --quiet is-active etcd-backup.timer etcd-monitor-defrag.timer && ! problems=$(/usr/bin/etcd-monitor check config /etc/etcd-monitor/etcd-monitor.yml 2>&1); then
+    printf '%s\n' "$problems" "etcd-monitor: BACKUPS and defragmentations that read this file may fail until you correct it." >&2
   fi
 
   if systemctl --quiet is-active etcd-monitor.service; then

@@ -41,6 +41,7 @@ var BundledAlerts = []BundledAlert{
 	{Name: "EtcdDatabaseNearQuota", Severity: "critical", Set: "exporter", For: 300 * time.Second, HasSibling: true, Covers: []string{"EtcdDatabaseNearQuota/warning", "EtcdServerDatabaseNearQuota/warning"}, CoversAsPage: []string{"EtcdDatabaseNearQuota/warning"}},
 	{Name: "EtcdDatabaseNearQuota", Severity: "warning", Set: "exporter", For: 600 * time.Second, HasSibling: true, Covers: []string{"EtcdServerDatabaseNearQuota/warning"}},
 	{Name: "EtcdDatabaseResourceLarge", Severity: "warning", Set: "exporter"},
+	{Name: "EtcdDefragOverdue", Severity: "warning", Set: "exporter", For: 180000 * time.Second},
 	{Name: "EtcdDowngradeOpen", Severity: "info", Set: "exporter", For: 86400 * time.Second},
 	{Name: "EtcdFileDescriptorsNearLimit", Severity: "warning", Set: "exporter", For: 600 * time.Second, Covers: []string{"EtcdServerFileDescriptorsNearLimit"}},
 	{Name: "EtcdFindingPersists", Severity: "warning", Set: "exporter", For: 600 * time.Second, Lingers: true},

@@ -13,6 +13,9 @@ func (d *document) cluster(path string) Cluster {
 	c := decode[Cluster](d, path)
 	c.Operations = d.operations(path + ".operations")
 	c.Backups = d.backups(path)
+	if c.ScheduledDefrag {
+		c.Defragment = d.defragment()
+	}
 	if _, exists := d.sections[path]; !exists && d.hasProblem(path) {
 		return c // the YAML value is not a mapping; that error is already recorded
 	}

@@ -51,6 +51,9 @@ type Cluster struct {
 	QuotaBytes int64 `key:"db_quota_bytes"`
 	Thresholds Thresholds
 	Backups    Backups
+	// ScheduledDefrag is true if a job defragments the cluster. Defragment then has the conditions under which it does.
+	ScheduledDefrag bool       `json:"-" key:"scheduled_defrag"`
+	Defragment      Defragment `json:"-"`
 	// Site describes the platform that runs the members. It includes their file paths only if the members
 	// were discovered on this host.
 	Site platform.Site

@@ -75,3 +75,14 @@ func (n *Naming) Cluster(labels map[string]string) string {
 	}
 	return cluster
 }
+
+// UnkeptLabels returns the sorted names of the clusters' labels that reach no alert, because prometheus.keep_labels
+// lacks them. They are no mistake: the status page, the remedies and service discovery use them too.
+func (f *File) UnkeptLabels() (names []string) {
+	kept := f.Prometheus().Keep
+	for _, c := range f.c.clusters {
+		names = slices.AppendSeq(names, maps.Keys(c.Labels))
+	}
+	slices.Sort(names)
+	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return slices.Contains(kept, name) })
+}

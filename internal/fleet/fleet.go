@@ -430,6 +430,7 @@ func sameCluster(a, b config.Cluster) bool {
 	a.Labels, b.Labels = nil, nil
 	a.Operations, b.Operations = config.Operations{}, config.Operations{}
 	a.Backups, b.Backups = config.Backups{}, config.Backups{}
+	a.ScheduledDefrag, a.Defragment = b.ScheduledDefrag, b.Defragment
 	return reflect.DeepEqual(a, b)
 }
 

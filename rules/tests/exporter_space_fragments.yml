@@ -36,3 +36,27 @@ tests:
               run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
+
+  - name: a defragmentation that has been due for 50 hours, unless the file has shrunk
+    interval: 2m
+    input_series:
+      - {series: 'etcd_monitor_member_defrag_due{cluster="prod",member="m1",instance="a:8080",job="etcd-monitor"}', values: '1x700 stale _x5 1x804 0x10'}
+      - {series: 'etcd_monitor_member_defrag_due{cluster="prod",member="not due",instance="a:8080",job="etcd-monitor"}', values: '0x1520'}
+      - {series: 'etcd_monitor_member_defrag_due{cluster="prod",member="busy",instance="a:8080",job="etcd-monitor"}', values: '1x1520'}
+      - {series: 'etcd_monitor_member_db_size_bytes{cluster="prod",member="busy",instance="a:8080",job="etcd-monitor"}', values: '900000000x720 800000000x800'}
+    promql_expr_test:
+      - {eval_time: 49h59m, expr: 'ALERTS{alertname="EtcdDefragOverdue",alertstate="firing"}', exp_samples: []}
+      - {eval_time: 50h30m, expr: 'ALERTS{alertname="EtcdDefragOverdue",alertstate="firing"}', exp_samples: []}
+    alert_rule_test:
+      - alertname: EtcdDefragOverdue
+        eval_time: 50h
+        exp_alerts:
+          - exp_labels: {cluster: prod, member: m1, severity: warning, origin: exporter, kind: defrag_overdue, type: disk_usage}
+            exp_annotations:
+              summary: The scheduled defragmentation of m1 in etcd cluster prod is overdue.
+              description: m1 in prod has needed a defragmentation for more than two days. The job is failing, is not running, or never starts within the allowed hours.
+              resolved: The scheduled defragmentation of m1 in etcd cluster prod was overdue.
+              command: etcd-monitor ctl defrag --dry-run --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
+              run_on: the exporter's host, as root
+              runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDefragOverdue.md
+              dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod

@@ -204,3 +204,11 @@
   inputs:
     - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="monitor:8080",job="etcd-monitor"}', values: 1x}
     - {series: 'etcd_monitor_snapshot_last_success_timestamp_seconds{cluster="prod",instance="monitor:8080",job="etcd-monitor"}', values: -101000x}
+
+- alert: EtcdDefragOverdue
+  severity: warning
+  kind: defrag_overdue
+  interval: 120
+  pending: 0
+  inputs:
+    - {series: 'etcd_monitor_member_defrag_due{cluster="prod",instance="monitor:8080",job="etcd-monitor",member="m1"}', values: 1x, quiet: 0x}

@@ -28,6 +28,8 @@ func addDefrag(cmd *kingpin.CmdClause, t *target) cli.Action {
 	cli.SetFlag(cmd, &own.Hours, "hours", "", "Run only during these hours, such as 22:00-05:30. (maintenance.defragment.hours)",
 		config.ParseHours).PlaceHolder("HOURS")
 	cli.SetFlag(cmd, &own.Pause, "pause", "", "Pause between members. (maintenance.defragment.pause)", cli.Duration(0)).PlaceHolder("10s")
+	cmd.Flag("scheduled", "For a timer or a CronJob: succeed without acting outside the allowed hours or beside another operation, "+
+		"and wait up to ten minutes for a backup to end.").BoolVar(&d.Scheduled)
 	addAllowOutageFlag(cmd, &d.Outage)
 	addIgnoreDiskSpaceFlag(cmd, &d.IgnoreDiskSpace)
 
@@ -50,8 +52,43 @@ func addDefrag(cmd *kingpin.CmdClause, t *target) cli.Action {
 		if t.Has("pause") {
 			d.Pause = own.Pause
 		}
+
+		if d.Scheduled {
+			return change.defragOnSchedule(ctx, d, stdout, stderr)
+		}
 		return change.planAndExecute(ctx, d, stdout, stderr)
 	}
+}
+
+// defragOnSchedule is like planAndExecute, but fails only if somebody has to look at the cluster.
+func (f *changeFlags) defragOnSchedule(ctx context.Context, d ops.Defragment, stdout, stderr io.Writer) error {
+	c, facts, err := f.target.open(ctx)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+
+	if !c.Settings().ScheduledDefrag {
+		_, _ = fmt.Fprintln(stderr, "etcd-monitor: for an alert if this job keeps failing, set scheduled_defrag for the cluster in the exporter's configuration")
+	}
+
+	const leftForLater = "etcd-monitor: left for the next run: %v\n"
+	p := d.Plan(facts)
+	if why := c.ReasonToSkip(ctx, d, &facts); why != nil {
+		_, _ = fmt.Fprintf(stderr, leftForLater, why)
+		if f.target.output != "json" {
+			return nil
+		}
+		p.Refusals = []string{why.Error()}
+		return printJSON(stdout, Outcome{Plan: p})
+	}
+
+	err = f.execute(ctx, c, d, p, stdout, stderr)
+	if ops.IsPostponed(err) {
+		_, _ = fmt.Fprintf(stderr, leftForLater, err)
+		return nil
+	}
+	return err
 }
 
 func addAllowOutageFlag(cmd *kingpin.CmdClause, to *bool) {

@@ -39,6 +39,8 @@ type Defragment struct {
 	Outage bool
 	// IgnoreDiskSpace allows the operation even if a member's copy of its data does not seem to fit on its disk.
 	IgnoreDiskSpace bool
+	// Scheduled is true if a timer has started the operation. See scheduled.go.
+	Scheduled bool
 }
 
 // Name implements Operation.
@@ -145,7 +147,7 @@ func (f *Facts) checkHours(hours config.Hours) error {
 	if hours.Contains(f.Now) || f.NoSpace() {
 		return nil
 	}
-	return fmt.Errorf("the current time, %s, is outside the allowed hours %s", f.Now.Format("15:04"), hours)
+	return fmt.Errorf("the current time, %s, is %w %s", f.Now.Format("15:04"), errOutsideHours, hours)
 }
 
 // addMemberSteps adds the steps for one member.

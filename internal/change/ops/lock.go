@@ -57,6 +57,13 @@ func (h Holder) String() string {
 	return fmt.Sprintf("%s (%s on %s, since %s)", h.Operation, h.By, h.Host, h.Since.Format(time.RFC3339))
 }
 
+// maxLockAge is the age at which a lock is reported as stale.
+const maxLockAge = 15 * time.Minute
+
+// IsStale reports whether a lock is so old that its operation has probably crashed. It uses the absolute
+// age, so that a timestamp in the future cannot hide a stale lock for long.
+func (h Holder) IsStale(now time.Time) bool { return now.Sub(h.Since).Abs() >= maxLockAge }
+
 // awaitsOperator reports whether the operation has a step that ends only when the operator has started a member.
 func (h Holder) awaitsOperator() bool {
 	return h.Operation == AddToCluster{}.Name() || h.Operation == Replace{}.Name()

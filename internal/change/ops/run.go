@@ -256,7 +256,7 @@ var errNeedless = errors.New("the step is no longer needed")
 // rounds completes only its current round.
 func (r *runner) runStep(ctx context.Context, s Step) error {
 	handler := stepHandlers[s.Action]
-	f, err := r.awaitAllowed(ctx, handler, &s)
+	f, err := r.awaitAllowedAfterBackup(ctx, handler, &s)
 	if _, final := errors.AsType[finalError](err); final {
 		return err // The message is complete, so do not prefix it with the step.
 	}
@@ -402,7 +402,7 @@ func (r *runner) do(ctx context.Context, handler stepHandler, f *Facts, s *Step)
 		}
 
 		// The transfer took time, in which a backup may have begun.
-		after, err := r.awaitAllowed(ctx, handler, s)
+		after, err := r.awaitAllowedAfterBackup(ctx, handler, s)
 		if err != nil {
 			return err
 		}

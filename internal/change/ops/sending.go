@@ -2,6 +2,7 @@ package ops
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
@@ -24,6 +25,8 @@ func (f *Facts) SendingSnapshot(id cluster.ID) cluster.Opt[bool] {
 	return cluster.Opt[bool]{}
 }
 
+var errSendingSnapshot = errors.New("is sending a snapshot")
+
 // checkNoSnapshot returns an error if the step would defragment a member that is sending a snapshot. If that is
 // unknown, a leader hands over first, and only a remedy stops, because nobody is watching it.
 func (r *runner) checkNoSnapshot(ctx context.Context, f *Facts, s *Step) error {
@@ -40,8 +43,8 @@ func (r *runner) checkNoSnapshot(ctx context.Context, f *Facts, s *Step) error {
 	_, unattended := r.operation.(Remedy)
 	switch {
 	case sending:
-		return fmt.Errorf("not started, because %s is sending a snapshot and would be blocked until that has ended: "+
-			"wait for the backup, or for the member that is catching up, then repeat this command", s.Member)
+		return fmt.Errorf("not started, because %s %w and would be blocked until that has ended: "+
+			"wait for the backup, or for the member that is catching up, then repeat this command", s.Member, errSendingSnapshot)
 	case !known && unattended:
 		return fmt.Errorf("not started, because it is unknown whether %s is sending a snapshot: its metrics cannot be read", s.Member)
 	}

@@ -50,7 +50,7 @@ func lockBlockers(c *Case) []blocker {
 	var list []blocker
 	for _, holder := range c.Record.Holders {
 		why := "another operation holds the lock: " + holder.String()
-		if isStaleLock(holder, c.Now) {
+		if holder.IsStale(c.Now) {
 			why += "; if it has crashed, release the lock with `" + c.unlockCommand(c.View.Verdict.Cluster) + "`"
 		}
 		list = append(list, blocker{why: why})

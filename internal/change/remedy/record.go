@@ -81,13 +81,6 @@ func (r *Record) reachedFailureLimit(policy string) bool {
 	return failures >= ops.MaxFailures
 }
 
-// maxLockAge is the age at which a lock is reported as stale.
-const maxLockAge = 15 * time.Minute
-
-// isStaleLock reports whether a lock is so old that its operation has probably crashed. It uses the absolute
-// age, so that a timestamp in the future cannot hide a stale lock for long.
-func isStaleLock(h ops.Holder, now time.Time) bool { return now.Sub(h.Since).Abs() >= maxLockAge }
-
 // flags returns the command-line flags that select the cluster.
 func (s *Settings) flags(cluster string) string {
 	return "--config.file=" + display.ShellQuote(s.File) + " --cluster=" + display.ShellQuote(cluster)

@@ -58,7 +58,7 @@ func (r *Report) Due() (Proposal, bool) {
 func (t *Tracker) Next(view *fleet.View, record Record, s Settings, now time.Time) Report {
 	r := Report{Cluster: view.Verdict.Cluster, Policies: s.For(view.Verdict.Cluster, view.Labels), Outcomes: record.outcomes(), Record: record}
 	for _, holder := range record.Holders {
-		if !record.Busy && isStaleLock(holder, now) {
+		if !record.Busy && holder.IsStale(now) {
 			r.LeftBehind, r.Unlock = append(r.LeftBehind, holder), s.unlockCommand(r.Cluster)
 		}
 	}

@@ -90,6 +90,7 @@ var spaceChecks = subject{name: Space, detectors: []func(*detectorRun){findAlarm
 		Steps: startCompacting,
 	},
 	ruleOnlyCheck("database_fragmented", "EtcdDatabaseFragmented", "More than half of a database is free space."),
+	ruleOnlyCheck("defrag_overdue", "EtcdDefragOverdue", "The scheduled defragmentation is not happening."),
 	ruleOnlyCheck("database_resource_large", "EtcdDatabaseResourceLarge", "A census shows that one prefix or resource is filling the database."),
 	ruleOnlyCheck("data_volume_filling_up", "EtcdDataVolumeFillingUp", "node_exporter shows that a member's disk will soon be full."),
 	ruleOnlyCheck("data_volume_no_room_to_defragment", "EtcdDataVolumeNoRoomToDefragment", "A member's disk has no room for a copy of the database."),

@@ -361,12 +361,13 @@ var databaseDrills = []Drill{{
 	},
 }, {
 	Name:    "the only member is fragmented",
-	Follows: []string{"EtcdDatabaseFragmented#diagnosis", "EtcdDatabaseFragmented#mitigation"},
+	Follows: []string{"EtcdDatabaseFragmented#diagnosis", "EtcdDefragOverdue#diagnosis", "EtcdDatabaseFragmented#mitigation"},
 	Options: etcdtest.Options{Members: 1},
 	Run: func(s *Site) {
 		m1 := s.Machine(1)
 		etcdtest.OK(s.T, s.Cluster.Fragment(s.T.Context(), 80))
 		m1.Inspect("EtcdDatabaseFragmented#diagnosis", "IS LEADER", "size_in_bytes", "size_in_use_in_bytes")
+		s.Find(m1.RunExpectingFailure(s.Commands("EtcdDefragOverdue#diagnosis")[0]), `only (1 voting member)`)
 
 		defrag := s.Commands("EtcdDatabaseFragmented#mitigation")[0]
 		m1.Run(defrag + " " + s.Find(m1.RunExpectingFailure(defrag), `accept the outage with (\S+)`))
