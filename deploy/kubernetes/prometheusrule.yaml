@@ -1000,6 +1000,23 @@ spec:
             run_on: the exporter's host, as root
             runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
             dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
+        # This covers a job that fails, that is not started, and that never meets its hours. On a busy cluster, the free
+        # space can be back before the next scrape, so a file that shrinks also counts as defragmented.
+        - alert: EtcdDefragOverdue
+          # Fires when a cluster has `etcd.scheduled_defrag`, and a member's defragmentation is due.
+          expr: |-
+            max by (cluster, member) (last_over_time(etcd_monitor_member_defrag_due[15m])) == 1 unless on (cluster, member) resets(etcd_monitor:db_size_bytes[10m]) > 0
+          for: 50h
+          labels: {severity: warning, origin: exporter, kind: defrag_overdue, type: disk_usage}
+          annotations:
+            summary: 'The scheduled defragmentation of {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is overdue.'
+            description: |-
+              {{ $labels.member }} in {{ $labels.cluster }} has needed a defragmentation for more than two days. The job is failing, is not running, or never starts within the allowed hours.
+            resolved: 'The scheduled defragmentation of {{ $labels.member }} in etcd cluster {{ $labels.cluster }} was overdue.'
+            command: etcd-monitor ctl defrag --dry-run --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.cluster }}'
+            run_on: the exporter's host, as root
+            runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDefragOverdue.md
+            dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.cluster | urlquery }}
         # Only for clusters that have been compacted before. Some are never compacted
         # on purpose; for those, the alerts on the size are enough.
         - alert: EtcdCompactionStalled

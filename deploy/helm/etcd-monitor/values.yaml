@@ -30,7 +30,7 @@ tls:
 # Running pods apply changes within two minutes, or log that a key needs a restart. The rules,
 # routes and dashboards of this chart follow the section prometheus, as in
 #   prometheus: {cluster_label: etcd_cluster, keep_labels: [team]}
-# Labels for the cluster's alerts, which must be among keep_labels:
+# Labels for one cluster's series and alerts, which must be among keep_labels:
 #   etcd: {labels: {team: storage}}
 # A preset has alerts about etcd's disks. To choose the file systems yourself ("" for none):
 #   etcd: {data_volume: '{job="node", instance=~"etcd-.*", mountpoint="/data"}'}
@@ -40,7 +40,7 @@ config: {}
 
 # Additional flags for "etcd-monitor serve".
 extraArgs: []
-# Additions to the containers and pods of the exporter and of the backup job.
+# Additions to the containers and pods of the exporter and of the jobs.
 extraEnv: []
 extraVolumes: []
 extraVolumeMounts: []
@@ -88,6 +88,21 @@ backup:
   # The test needs memory for all keys, and disk space for two copies of the database.
   resources:
     requests: {cpu: 100m, memory: 256Mi}
+
+# A CronJob that defragments each cluster, one member at a time. Set its conditions in
+# config.maintenance.defragment. If it stops doing its job, EtcdDefragOverdue fires.
+defrag:
+  enabled: false
+  # By default at 03:47, or twice an hour if the conditions have hours, which are in UTC.
+  schedule: ""
+  # Required with one or two voting members, whose clients all have to wait.
+  allowOutage: false
+  # A job that takes longer is stopped, so that the next one can start.
+  activeDeadlineSeconds: 7200
+  # The time in which a stopped job must finish its member and release its lock.
+  terminationGracePeriodSeconds: 900
+  resources:
+    requests: {cpu: 20m, memory: 64Mi}
 
 # Persistent history. By default, each pod keeps the last hours in memory. For other
 # settings, such as retention, use config.storage.
@@ -155,15 +170,16 @@ port: 9379
 resources:
   requests: {cpu: 20m, memory: 64Mi}
   limits: {memory: 256Mi}
-# These three also apply to the pods of the backup job, except for prometheus.io/*,
+# These three also apply to the pods of the jobs, except for prometheus.io/*,
 # AppArmor profiles, and the usual keys that inject a sidecar (unless it is an init container).
 priorityClassName: ""
 podAnnotations: {}
 podLabels: {}
+# For the exporter and the defragmentation.
 nodeSelector: {}
 # For an external etcd. Pods of a preset tolerate every taint.
 tolerations: []
-# With a preset, a node must also run etcd. The backup job takes only nodeAffinity.
+# With a preset, a node must also run etcd. The jobs take only nodeAffinity.
 affinity: {}
 # For an external etcd. They replace the default, which prefers different nodes. Without a
 # labelSelector, a constraint counts the exporter's pods.
@@ -183,6 +199,8 @@ prometheusOperator:
   # takes them from the Prometheus objects in the cluster, and needs permission to list
   # those and the Alertmanager objects in all namespaces. With labels, it lists neither.
   labels: {}
+  # Labels for every alert, such as {team: storage}. Queries and dashboards do not change.
+  additionalRuleLabels: {}
   interval: 15s
   # How Prometheus authenticates, if access requires it: more fields for the endpoint
   # of the ServiceMonitor, such as
@@ -211,7 +229,7 @@ alertmanager:
   # or else "info". Other severities without a receiver are not delivered. The routes
   # follow dedup_window, repeat_interval and no_paging in config.alerts, but not its channels.
   receivers: {}
-  # Slack, PagerDuty and email channels get the bundled message and its resolution, unless they
+  # Slack, PagerDuty, email and Telegram channels get the bundled message and its resolution, unless they
   # have a body of their own. Set this to false to leave out Slack's.
   formatSlack: true
   # Further labels of the AlertmanagerConfig, by which your Alertmanager selects it.

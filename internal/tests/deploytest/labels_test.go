@@ -1,6 +1,9 @@
 package deploytest
 
 import (
+	"encoding/json"
+	"reflect"
+	"strings"
 	"testing"
 	"time"
 
@@ -47,5 +50,76 @@ func TestChartGivesLabelsToAlertsFromOtherTargets(t *testing.T) {
 		groups := groupsOf(t, "a", teamValues, ownOnly, "--set=apiServer.quota=8GiB,"+values)
 		checkAlerts(t, groups, series, 30*time.Minute, `severity="critical",alertname=~".+NearQuota"`, "alertname, team", want...)
 		checkQuery(t, groups, series, time.Hour, `ALERTS{alertname=~".+NearQuota"}`)
+	}
+}
+
+const teamLabel = "--set=prometheusOperator.additionalRuleLabels.team=storage"
+
+func TestChartAddsRuleLabelsToAlertsOnly(t *testing.T) {
+	suite.Kubernetes(t)
+	const everything = "--set=preset=kubeadm,apiServer.quota=8GiB,prometheusOperator.enabled=true,prometheusOperator.nativeRules=true," +
+		"alertmanager.receivers.critical.webhookConfigs[0].url=http://hook"
+	before, after := render(t, "a", chart, everything), render(t, "a", chart, everything, teamLabel)
+
+	for _, group := range groupsIn(t, after) {
+		for _, rule := range in[[]any](t, group.(object), "rules") {
+			labels, _ := rule.(object)["labels"].(object)
+			if name, isAlert := rule.(object)["alert"]; isAlert {
+				if labels["team"] != "storage" {
+					t.Errorf("%s has the labels %v", name, labels)
+				}
+				delete(labels, "team")
+			}
+		}
+	}
+	if !reflect.DeepEqual(before, after) {
+		t.Error("more has changed than the labels of alerts")
+	}
+}
+
+// Pages read their own ALERTS series to stay open, and that has the label too.
+func TestChartRuleLabelsLeaveAlertsAsTheyWere(t *testing.T) {
+	suite.Kubernetes(t)
+	groups := groupsOf(t, "dead", "--set=preset=kubeadm", teamLabel)
+	checkQuery(t, groups, troubles(), 19*time.Minute, `count by (cluster, team) (ALERTS{alertname="EtcdQuorumLost",alertstate="firing",cluster=~"prod.+"})`,
+		`cluster="prod-events",team="storage"`, `cluster="prod.*|\"$1",team="storage"`)
+}
+
+func TestChartRefusesRuleLabelsThatAlertsUse(t *testing.T) {
+	suite.Kubernetes(t)
+	for label, values := range map[string]string{
+		"severity": "", "member": "", "cluster": "", "etcd_monitor_release": "", "no-name": "",
+		"etcd":      "config.prometheus.cluster_label=etcd",
+		"team":      "config.prometheus.keep_labels={team}",
+		"namespace": "prometheusOperator.ownClustersOnly=true",
+	} {
+		_, err := templated(t, "", "preset=kubeadm,prometheusOperator.enabled=true,"+values, "prometheusOperator.additionalRuleLabels."+label+"=a")
+		if err == nil || !strings.Contains(err.Error()[strings.Index(err.Error(), "Error"):], label) {
+			t.Errorf("%s: %v", label, err)
+		}
+	}
+}
+
+func TestChartNotesLabelThatReachesNoAlert(t *testing.T) {
+	suite.Kubernetes(t)
+	const listed = "preset=external,config.clusters[0].name=a,config.clusters[0].endpoints={http://a:2379},config.clusters[0].labels.team=db"
+
+	for values, want := range map[string]bool{
+		"preset=kubeadm,config.etcd.labels.team=db": true, listed: true, listed + ",config.prometheus.keep_labels={team}": false,
+	} {
+		if got := strings.Contains(string(template(t, "", values)), "label team reaches no alert"); got != want {
+			t.Errorf("with %s, the note is %t", values, got)
+		}
+	}
+}
+
+func TestChartDashboardsHaveALineForEachPanel(t *testing.T) {
+	suite.Kubernetes(t)
+	for _, o := range ofKind(render(t, "a", chart, "--set=preset=managed,apiServer.quota=8GiB,prometheusOperator.enabled=true", teamValues), "ConfigMap") {
+		text := in[string](t, o, "data", "etcd-monitor-apiserver.json")
+		var board struct{ Panels []any }
+		if err := json.Unmarshal([]byte(text), &board); err != nil || strings.Count(text, "\n") < len(board.Panels) {
+			t.Errorf("%d panels are on %d lines: %v", len(board.Panels), strings.Count(text, "\n"), err)
+		}
 	}
 }

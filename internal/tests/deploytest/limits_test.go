@@ -1,7 +1,11 @@
 package deploytest
 
 import (
+	"bytes"
+	"compress/gzip"
+	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -121,11 +125,12 @@ func largestValues(t *testing.T, count int) []string {
 	}
 
 	several := []object{{}, {}, {}}
-	channels := object{"slackConfigs": several, "pagerdutyConfigs": several, "emailConfigs": several}
+	channels := object{"slackConfigs": several, "pagerdutyConfigs": several, "emailConfigs": several, "telegramConfigs": several}
 	file := filepath.Join(t.TempDir(), "values.json")
 	writeJSON(t, file, object{
 		"preset": "external", "fullnameOverride": longName,
 		"apiServer":          object{"quota": "8GiB"},
+		"defrag":             object{"enabled": true},
 		"backup":             object{"enabled": true, "address": "s3://bucket", "secretName": longName},
 		"alertmanager":       object{"formatSlack": true, "receivers": object{"critical": channels, "warning": channels, "info": channels}},
 		"prometheusOperator": object{"enabled": true, "nativeRules": true, "runbooks": longURL, "grafana": longURL},
@@ -223,4 +228,22 @@ func TestChartUpgradeKeepsPagingRulesInSameObject(t *testing.T) {
 			t.Errorf("%s moves from %s to %s", name, before[name], now[name])
 		}
 	}
+}
+
+// Helm stores a release, with the chart and its objects, in one Secret.
+func TestChartReleaseFitsIntoItsSecret(t *testing.T) {
+	suite.Kubernetes(t)
+	flags := append([]string{"install", "a", chart, "--dry-run=client", "--output=json"}, largestValues(t, limits.WorstCaseClusters)...)
+	release, err := suite.Command(t, filepath.Join(tools(t), "helm"), flags...).Output()
+	etcdtest.OK(t, err)
+
+	var packed bytes.Buffer
+	w, err := gzip.NewWriterLevel(&packed, gzip.BestCompression)
+	etcdtest.OK(t, err)
+	_, err = w.Write(release)
+	etcdtest.OK(t, errors.Join(err, w.Close()))
+
+	stored := base64.StdEncoding.EncodeToString(packed.Bytes())
+	limits.Release.Check(t, "the release", stored)
+	t.Logf("the release has %d bytes", len(stored))
 }

@@ -10,6 +10,7 @@ import (
 
 	amtemplate "github.com/prometheus/alertmanager/template"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/alerting/routing"
 	"github.com/etcd-monitor/etcd-monitor/internal/alerting/yamlnode"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/promql"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
@@ -55,6 +56,8 @@ func messagesForm(t *testing.T) []byte {
 			messages[name+"Configs"] = withDefinitions(t, templates, message)
 		}
 	}
+
+	messages["telegramConfigs"] = withDefinitions(t, templates, object{"message": routing.TelegramMessage})
 
 	text, err := yamlnode.Dump(messages)
 	etcdtest.OK(t, err)

@@ -48,6 +48,8 @@ func TestChartChannelsKeepWhatTheySet(t *testing.T) {
 		{kind: "emailConfigs", given: `{"headers": [{"key": "sUBJECT", "value": "Ours"}]}`},
 		{kind: "emailConfigs", given: `{"text": "Ours"}`, ownBody: true},
 		{kind: "emailConfigs", given: `{"html": ""}`, ownBody: true},
+		{kind: "telegramConfigs", given: `{"chatID": 1}`},
+		{kind: "telegramConfigs", given: `{"message": "Ours", "parseMode": "Markdown"}`, ownBody: true},
 	} {
 		want := object{}
 		if !c.ownBody {

@@ -15,7 +15,7 @@ func TestChartNotesNameLabelsThatAlertsWillLack(t *testing.T) {
 	for values, want := range map[string]bool{labelled: true, labelled + ",config.prometheus.keep_labels={team}": false} {
 		out, err := suite.Command(t, filepath.Join(tools(t), "helm"), "install", "a", chart, "--dry-run=client", values).CombinedOutput()
 		_, notes, _ := strings.Cut(string(out), "\nNOTES:")
-		if err != nil || strings.Contains(notes, "Alerts will lack the label team") != want {
+		if err != nil || strings.Contains(notes, "label team reaches no alert") != want {
 			t.Errorf("%s: %v, and these notes:%s", values, err, notes)
 		}
 	}

@@ -16,6 +16,7 @@ import (
 var packaged = []string{
 	"/usr/bin/etcd-monitor", "/etc/etcd-monitor/etcd-monitor.yml", "/usr/share/man/man1/etcd-monitor.1.gz",
 	"/usr/lib/systemd/system/etcd-monitor.service", "/usr/lib/systemd/system/etcd-backup.service", "/usr/lib/systemd/system/etcd-backup.timer",
+	"/usr/lib/systemd/system/etcd-monitor-defrag.service", "/usr/lib/systemd/system/etcd-monitor-defrag.timer",
 	"/usr/share/bash-completion/completions/etcd-monitor", "/_etcd-monitor", "/usr/share/doc/etcd-monitor/LICENSE",
 	"/usr/share/doc/etcd-monitor/licenses/go.LICENSE.txt", "/usr/share/doc/etcd-monitor/licenses/go.etcd.io/etcd/client/v3/LICENSE",
 }
@@ -77,6 +78,7 @@ func TestReleaseDebInstallsUpgradesAndUninstalls(t *testing.T) {
 	s.sh("systemctl start etcd-backup && ls /var/lib/etcd-backup/*.db")
 	s.sh("mkdir /var/lib/etcd-backup/other && echo DESTINATION=/var/lib/etcd-backup/other/ >/etc/default/etcd-backup")
 	s.sh("systemctl start etcd-backup && ls /var/lib/etcd-backup/other/*.db")
+	s.sh("! systemctl is-enabled etcd-monitor-defrag.timer && systemctl enable --now etcd-monitor-defrag.timer && systemctl start etcd-monitor-defrag")
 
 	// The next version is the same package with a higher number. Only its restart can bring the new name.
 	s.sh(`sed -i 's/^etcd:/&\n  name: changed/' /etc/etcd-monitor/etcd-monitor.yml`)
@@ -85,7 +87,7 @@ func TestReleaseDebInstallsUpgradesAndUninstalls(t *testing.T) {
 	s.seesQuorum("changed")
 
 	s.sh("dpkg --remove etcd-monitor && test ! -e /usr/bin/etcd-monitor && grep changed /etc/etcd-monitor/etcd-monitor.yml")
-	s.sh("! systemctl is-active etcd-monitor etcd-backup.timer && test ! -L /etc/systemd/system/multi-user.target.wants/etcd-monitor.service")
+	s.sh("! systemctl is-active etcd-monitor etcd-backup.timer etcd-monitor-defrag.timer && test ! -L /etc/systemd/system/multi-user.target.wants/etcd-monitor.service")
 	s.sh("dpkg --purge etcd-monitor && test -s /var/lib/etcd-monitor/history.db && ls /var/lib/etcd-backup/*.db")
 }
 

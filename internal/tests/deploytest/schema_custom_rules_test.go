@@ -34,20 +34,28 @@ func customRulesSchema(t *testing.T) object {
 		restrictions = append(restrictions, object{"patternProperties": object{anyOf(sharing[text]): json.RawMessage(text)}})
 	}
 
-	name := object{"pattern": "^([a-zA-Z]|_[a-zA-Z0-9]|_$)[a-zA-Z0-9_]*$"}
-	label := refusal(object{"pattern": config.SampleValuePattern}, "the alert would start again whenever the value changes: use an annotation")
-	label["type"], label["minLength"] = "string", 1
 	entry := object{"type": []string{"object", "null"}, "additionalProperties": false, "properties": object{
 		"enabled":     object{"type": "boolean"},
 		"for":         object{"type": "string", "pattern": config.DelayPattern},
 		"severity":    object{"enum": []string{"critical", "warning"}},
-		"annotations": object{"type": "object", "propertyNames": name, "additionalProperties": object{"type": "string"}},
-		"labels": object{
-			"type": "object", "propertyNames": name, "additionalProperties": label,
-			"patternProperties": object{anyOf(config.AlertLabels): refusal(object{}, "the rules or routes use this label: choose another name")},
-		},
+		"annotations": object{"type": "object", "propertyNames": labelName(), "additionalProperties": object{"type": "string"}},
+		"labels":      alertLabelsSchema(),
 	}}
 	return object{"type": "object", "additionalProperties": false, "patternProperties": object{anyOf(all): entry}, "allOf": restrictions}
+}
+
+func labelName() object { return object{"pattern": "^([a-zA-Z]|_[a-zA-Z0-9]|_$)[a-zA-Z0-9_]*$"} }
+
+// alertLabelsSchema returns the schema of the labels that a site may add to an alert.
+func alertLabelsSchema() object {
+	value := refusal(object{"pattern": config.SampleValuePattern}, "the alert would start again whenever the value changes: use an annotation")
+	value["type"], value["minLength"] = "string", 1
+
+	taken := "^(" + strings.Join(config.AlertLabels, "|") + ")$"
+	return object{
+		"type": "object", "propertyNames": labelName(), "additionalProperties": value,
+		"patternProperties": object{taken: refusal(object{}, "the rules or routes use this label: choose another name")},
+	}
 }
 
 // refusal returns a schema that rejects the values that match when. A schema cannot have messages, but Helm

@@ -43,12 +43,13 @@ func TestSystemdUnitsRunExporterAndBackup(t *testing.T) {
 	place(pair.CertFile, "etc/etcd-monitor/client.pem")
 	place(pair.KeyFile, "etc/etcd-monitor/client-key.pem")
 	etcdtest.OK(t, os.Chmod(filepath.Join(root, "etc/etcd-monitor/client-key.pem"), 0o600))
-	for _, name := range []string{"etcd-monitor.service", "etcd-backup.service", "etcd-backup.timer"} {
+	for _, name := range []string{"etcd-monitor.service", "etcd-backup.service", "etcd-backup.timer", "etcd-monitor-defrag.service", "etcd-monitor-defrag.timer"} {
 		place("systemd/"+name, "etc/systemd/system/"+name)
 	}
 	const login = "--endpoints=https://127.0.0.1:2379 --cacert=/etc/etcd-monitor/ca.pem --cert=/etc/etcd-monitor/client.pem"
 	write("etc/default/etcd-monitor", `ARGS="`+login+` --storage.path=/var/lib/etcd-monitor/history.db"`)
 	write("etc/default/etcd-backup", `ARGS="`+login+` --key=/etc/etcd-monitor/client-key.pem"`)
+	write("etc/default/etcd-monitor-defrag", `ARGS="`+login+` --key=/etc/etcd-monitor/client-key.pem"`+"\nDEFRAG_FLAGS=--allow-outage --min-gain=0")
 	// The lines to add, from the comment in the unit.
 	var override []string
 	for line := range strings.Lines(string(read(t, "systemd/etcd-monitor.service"))) {
@@ -71,6 +72,11 @@ func TestSystemdUnitsRunExporterAndBackup(t *testing.T) {
 	if log := run("journalctl", "--unit=etcd-backup"); !strings.Contains(log, "Tested by restoring it: ") {
 		t.Errorf("the backup: %s", log)
 	}
+	run("systemctl", "enable", "--now", "etcd-monitor-defrag.timer")
+	run("systemctl", "start", "etcd-monitor-defrag")
+	etcdtest.Eventually(t, startLimit, "the log of the defragmentation", func() bool {
+		return strings.Contains(run("journalctl", "--unit=etcd-monitor-defrag"), "defragment: done in")
+	})
 	run("systemctl", "is-active", "etcd-monitor", "etcd-backup.timer")
 }
 

@@ -2,7 +2,9 @@ package faulttest
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
+	htmltemplate "html/template"
 	"regexp"
 	"slices"
 	"strings"
@@ -11,10 +13,13 @@ import (
 
 	"github.com/prometheus/alertmanager/template"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/cluster"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/cause"
 	"github.com/etcd-monitor/etcd-monitor/internal/judge/check"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/alerttest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/checktest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/golden"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/limits"
 	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
@@ -154,6 +159,7 @@ func TestNotificationsFitChannelSizeLimits(t *testing.T) {
 		limits.PagerDuty: `{{ template "etcd.title" . }}{{ template "etcd.silence" . }}` + details,
 	}
 
+	var longestPage template.Alerts
 	for _, r := range rulesForPeople(t) {
 		alerts := r.fire(t, r.subjects(name, cluster.NoSpace, limits.LongNames("member", limits.WorstCaseMembers)...), 1234.5, nil)
 		for i, a := range alerts {
@@ -172,7 +178,32 @@ func TestNotificationsFitChannelSizeLimits(t *testing.T) {
 		if title := render(`{{ template "etcd.title" . }}`, alerts); alerts[0].Labels["cluster"] != "" && !strings.Contains(title, name[:16]) {
 			t.Errorf("the title does not name the cluster: %s", title)
 		}
+
+		// Some members have recovered, and the chart's message is HTML, which older Alertmanagers measure with its entities.
+		for recovered := range alerts {
+			mixed := slices.Clone(alerts)
+			for i := range recovered {
+				mixed[i].Status = "resolved"
+			}
+			limits.Telegram.Check(t, r.Alert, htmltemplate.HTMLEscapeString(render(chatMessage, mixed)))
+		}
+
+		isPageOfAll := r.Labels["severity"] == "critical" && len(alerts) == limits.WorstCaseMembers
+		if isPageOfAll && (longestPage == nil || len(render(chatMessage, alerts)) > len(render(chatMessage, longestPage))) {
+			longestPage = alerts
+		}
 	}
+	recordLongestPage(t, longestPage)
+}
+
+// recordLongestPage keeps the page that TestPageArrivesThroughAnyAlertmanager sends.
+func recordLongestPage(t *testing.T, page template.Alerts) {
+	t.Helper()
+	text, err := json.MarshalIndent(lists.Map(page, func(a template.Alert) alerttest.Alert {
+		return alerttest.Alert{Labels: a.Labels, Annotations: a.Annotations, GeneratorURL: a.GeneratorURL}
+	}), "", " ")
+	etcdtest.OK(t, err)
+	golden.Check(t, "testdata/longest_page.json", append(text, '\n'))
 }
 
 func TestNotificationsGroupMembersByCause(t *testing.T) {

@@ -29,6 +29,7 @@ var (
 
 	Annotations   = Limit{262144, Bytes, "Kubernetes' TotalAnnotationSizeLimitB; kubectl apply stores the object's JSON in an annotation"}
 	AppliedObject = Limit{Annotations.Max * 6 / 7, Bytes, "6/7 of " + Annotations.Source}
+	Release       = Limit{1 << 20 * 6 / 7, Bytes, "6/7 of Kubernetes' MaxSecretSize; Helm stores a release with gzip and base64"}
 	RuleFile      = Limit{524288, Bytes, "the Prometheus Operator's limit for a rule file, in pkg/operator/rules.go"}
 	OperatorRules = Limit{RuleFile.Max * 4 / 5, Bytes, "4/5 of " + RuleFile.Source}
 

@@ -817,6 +817,21 @@ groups:
           runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDatabaseFragmented.md
           dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
           status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
+      - alert: EtcdDefragOverdue
+        expr: |-
+          max by («cluster:», member«keep:, LABEL») (last_over_time(etcd_monitor_member_defrag_due[15m])) == 1 unless on («cluster:», member«keep:, LABEL») resets(etcd_monitor:db_size_bytes[10m]) > 0
+        for: 50h
+        labels: {severity: warning, origin: exporter, kind: defrag_overdue, type: disk_usage}
+        annotations:
+          summary: 'The scheduled defragmentation of {{ $labels.member }} in etcd cluster {{ $labels.«cluster:» }} is overdue.'
+          description: >-
+            {{ $labels.member }} in {{ $labels.«cluster:» }} has needed a defragmentation for more than two days. The job is failing, is not running, or never starts within the allowed hours.
+          resolved: 'The scheduled defragmentation of {{ $labels.member }} in etcd cluster {{ $labels.«cluster:» }} was overdue.'
+          command: etcd-monitor ctl defrag --dry-run --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='{{ reReplaceAll "'" "'\\''" $labels.«cluster:» }}'
+          run_on: the exporter's host, as root
+          runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDefragOverdue.md
+          dashboard_url: /d/etcd-monitor-cluster?var-cluster={{ $labels.«cluster:» | urlquery }}«keep:{{ with $labels.LABEL }}&var-label_LABEL={{ . | urlquery }}{{ end }}»
+          status_url: /clusters/{{ $labels.«cluster:» | urlquery | reReplaceAll "[+]" "%20" }}
       - alert: EtcdCompactionStalled
         expr: |-
           etcd_monitor:revision - on («cluster:»«keep:, LABEL») (etcd_monitor:revision offset 2h) > 10000 and on («cluster:»«keep:, LABEL») changes(etcd_monitor:compact_revision[2h]) == 0 and on («cluster:»«keep:, LABEL») etcd_monitor:compact_revision > 0

@@ -251,3 +251,30 @@ slackConfigs:
   titleLink: |-
     {{define "etcd.alerts"}}{{.ExternalURL}}/#/alerts?receiver={{.Receiver | urlquery}}{{end -}}
     {{ template "etcd.alerts" . }}
+telegramConfigs:
+  message: |-
+    {{define "etcd.title"}}[{{template "etcd.status" .}}] {{template "etcd.subject" .}}{{end -}}
+    {{define "etcd.status"}}{{if eq .Status "resolved"}}RESOLVED{{else}}{{if match "^[\\w -]{1,16}$" .CommonLabels.severity}}{{.CommonLabels.severity | toUpper}}{{else}}FIRING{{end}}{{end}}{{end -}}
+    {{define "etcd.subject"}}{{$first := index (or .Alerts.Firing .Alerts) 0}}{{$line := or .CommonLabels.alertname "Alerts"}}{{$sentence := $first.Annotations.summary}}{{if eq .Status "resolved"}}{{$sentence = $first.Annotations.resolved}}{{end}}{{$named := match (print "cluster[+]\\Q" (printf "%.200s" .CommonLabels.«cluster:» | urlquery) "\\E[.]?([+]|$)") (urlquery $sentence)}}{{if and .CommonLabels.«cluster:» (not $named)}}{{$line = print $line " in " .CommonLabels.«cluster:»}}{{end}}{{with (.GroupLabels.Remove (stringSlice "alertname" "«cluster:»")).Values}}{{$line = print $line " (" (join ", " .) ")"}}{{end}}{{with $sentence}}{{$line = print $line ": " .}}{{end}}{{template "etcd.fit" stringSlice $line "plain"}}{{template "etcd.count" .}}{{end -}}
+    {{define "etcd.fit"}}{{$line := index . 0 | reReplaceAll "[\\s\\p{C}\\x{FFFD}]+" " "}}{{range stringSlice "([^ -~]{4})[^ -~]{2,}([^ -~]{4})" "(\\S{18})\\S{4,}(\\S{14})" "^(.{110}).+(.{110})$" "^(.{60}).+(.{50})$" "^(.{36}).+(.{20})$"}}{{if gt (len $line) 230}}{{$line = reReplaceAll . "${1}...${2}" $line}}{{end}}{{end}}{{if eq (index . 1) "slack"}}{{template "etcd.slack.escape" $line}}{{else}}{{$line}}{{end}}{{end -}}
+    {{define "etcd.slack.escape"}}{{. | reReplaceAll "&" "&amp;" | reReplaceAll "<" "&lt;" | reReplaceAll ">" "&gt;"}}{{end -}}
+    {{define "etcd.count"}}{{$n := len (or .Alerts.Firing .Alerts)}}{{if gt $n 1}} ({{$n}} alerts){{end}}{{end -}}
+    {{define "etcd.chat.text"}}{{template "etcd.chat.alerts" .Alerts.Firing}}{{if and .Alerts.Firing .Alerts.Resolved}}Resolved: {{end}}{{template "etcd.chat.alerts" .Alerts.Resolved}}{{template "etcd.runbook.label" .}}: {{template "etcd.runbook" .}}{{end -}}
+    {{define "etcd.chat.alerts"}}{{$where := stringSlice "member" "pod" "instance" "server_id" "endpoint" "subject" "peer" "op"}}{{$code := `(?s)^(?:(?:Found|Cause|Probable)[^(]+\((\w+))?.*`}}{{$last := ""}}{{$shown := ""}}{{$action := ""}}{{range $i, $alert := .}}{{$fault := print .Status (.Labels.Remove $where) (or (and .Labels.«cluster:» .Labels.origin) .Annotations) (and .Labels.subject .Annotations.summary) (reReplaceAll $code "$1" .Annotations.description)}}{{if ne $fault $last}}{{if lt (len $shown) 3}}{{if eq .Status "resolved"}}{{template "etcd.past" .}}{{template "etcd.others" slice $ $i}}
+    {{else}}{{if or $i (not .Annotations.description) (gt (len .Annotations.summary) 180)}}{{template "etcd.words" or .Annotations.summary .Labels.alertname}} {{end}}{{template "etcd.words" .Annotations.description}}{{template "etcd.others" slice $ $i}}
+    {{if and (ne $action (print .Annotations.command .Annotations.run_on)) (match "^\\PC+$" .Annotations.command) (le (len .Annotations.command) 600)}}
+    Run{{with .Annotations.run_on}} on {{template "etcd.line" .}}{{end}}: {{.Annotations.command}}
+    {{end}}{{end}}
+    {{else}}{{if eq (len $shown) 3}}Showing {{$i}} of {{len $}} alerts.
+
+    {{end}}{{end}}{{$last = $fault}}{{$shown = print $shown "."}}{{$action = print .Annotations.command .Annotations.run_on}}{{end}}{{end}}{{end -}}
+    {{define "etcd.past"}}{{template "etcd.words" or .Annotations.resolved (print "Ended: " (or .Annotations.summary .Labels.alertname))}}{{end -}}
+    {{define "etcd.words"}}{{. | reReplaceAll "[\\s\\p{C}\\x{FFFD}]+" " " | reReplaceAll "^(.{1000}).+$" "${1}…" | reReplaceAll "https?://\\S*…$" "…"}}{{end -}}
+    {{define "etcd.others"}}{{$where := stringSlice "member" "pod" "instance" "server_id" "endpoint" "subject" "peer" "op"}}{{$code := `(?s)^(?:(?:Found|Cause|Probable)[^(]+\((\w+))?.*`}}{{$first := ""}}{{$same := true}}{{$names := ""}}{{range $i, $alert := .}}{{if $same}}{{$fault := print .Status (.Labels.Remove $where) (or (and .Labels.«cluster:» .Labels.origin) .Annotations) (and .Labels.subject .Annotations.summary) (reReplaceAll $code "$1" .Annotations.description)}}{{if not $i}}{{$first = $fault}}{{else}}{{if ne $fault $first}}{{$same = false}}{{else}}{{if gt (len $names) 400}}{{$names = print $names " and more"}}{{$same = false}}{{else}}{{$name := or .Labels.member .Labels.pod .Labels.instance .Labels.server_id .Labels.endpoint .Labels.subject .Labels.«cluster:»}}{{$names = print $names (and $names ", ") $name (and .Labels.peer " to ") .Labels.peer (and .Labels.op " for ") .Labels.op}}{{end}}{{end}}{{end}}{{end}}{{end}}{{with $names}} Also affected: {{template "etcd.words" reReplaceAll "[<>&]" "?" .}}.{{end}}{{end -}}
+    {{define "etcd.line"}}{{. | reReplaceAll "[\\s\\p{C}\\x{FFFD}]+" " " | reReplaceAll "^(.{200}).+$" "${1}…"}}{{end -}}
+    {{define "etcd.runbook.label"}}{{$url := (index (or .Alerts.Firing .Alerts) 0).Annotations.runbook_url}}{{if and (match "^https?://[^\\s<>|\"]+$" $url) (le (len $url) 990)}}Runbook{{else}}Alertmanager{{end}}{{end -}}
+    {{define "etcd.runbook"}}{{$url := (index (or .Alerts.Firing .Alerts) 0).Annotations.runbook_url}}{{if and (match "^https?://[^\\s<>|\"]+$" $url) (le (len $url) 990)}}{{$url}}{{else}}{{template "etcd.alerts" .}}{{end}}{{end -}}
+    {{define "etcd.alerts"}}{{.ExternalURL}}/#/alerts?receiver={{.Receiver | urlquery}}{{end -}}
+    {{ template "etcd.title" . }}
+
+    {{ template "etcd.chat.text" . }}

@@ -33,6 +33,9 @@
 {{- if .Values.backup.enabled }}
 {{- $config = merge $config (dict "backup" (dict "directory" (.Values.backup.address | default "/backup"))) }}
 {{- end }}
+{{- if .Values.defrag.enabled }}
+{{- range $config.clusters | default (compact (list $config.etcd)) }}{{ $_ := set . "scheduled_defrag" true }}{{ end }}
+{{- end }}
 {{- if .Values.storage.file.enabled }}
 {{- if .Values.storage.postgresql.host }}{{ fail "\n\nSet either storage.file or storage.postgresql, not both.\n" }}{{ end }}
 {{- if and (not $place) (gt (int .Values.replicas) 1) }}{{ fail "\n\nstorage.file supports only a single pod: set replicas to 1, or use storage.postgresql.\n" }}{{ end }}

@@ -9,10 +9,11 @@ backup: {volume: {}}
 commonLabels: {}
 config: {}
 dashboards: {labels: {}}
+defrag: {resources: {}}
 global: {}
 operator: {namespaces: [], port: 9380}
 podSecurityContext: {}
-prometheusOperator: {endpoint: {}, labels: {}}
+prometheusOperator: {additionalRuleLabels: {}, endpoint: {}, labels: {}}
 securityContext: {}
 storage: {file: {}, postgresql: {}}
 tls: {}

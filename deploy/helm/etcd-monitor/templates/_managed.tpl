@@ -32,7 +32,7 @@
 {{- $otherEtcd := omit ($v.config.etcd | default dict) "data_volume" "labels" "name" }}
 {{- $otherConfig := or (omit $v.config "alerts" "etcd" "prometheus") $otherAlerts $otherEtcd }}
 {{- $asked := dict "endpoints" $v.endpoints "config" $otherConfig "extraArgs" $v.extraArgs "tls.secretName" $v.tls.secretName "clusterName" (ne ($v.clusterName | default "default") "default") }}
-{{- $asked = merge $asked (dict "backup.enabled" $v.backup.enabled "operator.enabled" $v.operator.enabled "storage.file.enabled" $v.storage.file.enabled "storage.postgresql.host" $v.storage.postgresql.host) }}
+{{- $asked = merge $asked (dict "backup.enabled" $v.backup.enabled "defrag.enabled" $v.defrag.enabled "operator.enabled" $v.operator.enabled "storage.file.enabled" $v.storage.file.enabled "storage.postgresql.host" $v.storage.postgresql.host) }}
 {{- $asked = merge $asked (dict "config.etcd.name" ($v.config.etcd).name "prometheusOperator.nativeRules" $v.prometheusOperator.nativeRules "alertmanager.receivers.watchdog" ($v.alertmanager.receivers | default dict).watchdog) }}
 {{- range $name, $value := $asked }}
 {{- if $value }}{{ fail (printf "\n\n%s needs the exporter, which preset=managed does not install.\n" $name) }}{{ end }}

@@ -1,5 +1,5 @@
 {{/*
-Gives our message to the Slack, PagerDuty and mail channels that have no body of their own, as
+Gives our message to the Slack, PagerDuty, mail and Telegram channels that have no body of their own, as
 internal/alerting/routing/messages.go does. Takes the root and the receivers, which it modifies.
 Returns a warning if the message does not fit into all of them.
 */}}
@@ -7,8 +7,8 @@ Returns a warning if the message does not fit into all of them.
 {{- $root := index . 0 }}
 {{- $receivers := index . 1 }}
 {{- $messages := include "etcd-monitor.fill" (dict "root" $root "file" "files/messages.yaml") | fromYaml }}
-{{- $bodyKeys := dict "slackConfigs" (list "text" "messageText") "pagerdutyConfigs" (list "description") "emailConfigs" (list "text" "html") }}
-{{- $kinds := list "pagerdutyConfigs" "slackConfigs" "emailConfigs" }}
+{{- $bodyKeys := dict "slackConfigs" (list "text" "messageText") "pagerdutyConfigs" (list "description") "emailConfigs" (list "text" "html") "telegramConfigs" (list "message") }}
+{{- $kinds := list "pagerdutyConfigs" "slackConfigs" "emailConfigs" "telegramConfigs" }}
 {{- if not $root.Values.alertmanager.formatSlack }}{{ $kinds = without $kinds "slackConfigs" }}{{ end }}
 
 {{- /*
@@ -22,6 +22,8 @@ This leaves 60 KB for the routes and inhibition rules, apart from the up to four
 {{- range $name := list "critical" "critical-no-paging" "warning" "warning-no-paging" "info" "info-no-paging" }}
 {{- range $kind := $kinds }}
 {{- range $channel := dig $name $kind list $receivers }}
+{{- /* The operator omits an empty message, and our own is written for HTML, which is Alertmanager's default. */}}
+{{- if and (eq $kind "telegramConfigs") (not $channel.message) }}{{ $_ := unset (unset $channel "message") "parseMode" }}{{ end }}
 {{- $hasBody := false }}
 {{- range get $bodyKeys $kind }}{{ if not (kindIs "invalid" (index $channel .)) }}{{ $hasBody = true }}{{ end }}{{ end }}
 {{- range $channel.details }}{{ if eq (toString .key) "firing" }}{{ $hasBody = true }}{{ end }}{{ end }}
@@ -31,6 +33,10 @@ This leaves 60 KB for the routes and inhibition rules, apart from the up to four
 {{- if gt (list $receivers $message | toJson | len) $room }}
 {{- $message = pick $message "sendResolved" }}
 {{- $plain = append $plain (print $name "." $kind) }}
+{{- /* Alertmanager's default for Telegram can be too long, and is then replaced by an error. */}}
+{{- if eq $kind "telegramConfigs" }}
+{{- $message = dict "message" `{{ with index (or .Alerts.Firing .Alerts) 0 }}[{{ .Status }}] {{ .Labels.alertname }}: {{ printf "%.500s" .Annotations.summary }}{{ end }}` }}
+{{- end }}
 {{- end }}
 {{- include "etcd-monitor.messages.complete" (list $channel $message) }}
 {{- end }}
@@ -39,7 +45,7 @@ This leaves 60 KB for the routes and inhibition rules, apart from the up to four
 {{- end }}
 
 {{- with uniq $plain -}}
-WARNING: The AlertmanagerConfig has no room for more copies of our message. Channels in {{ join ", " . }} get Alertmanager's default.
+WARNING: The AlertmanagerConfig has no room for more copies of our message. Channels in {{ join ", " . }} get Alertmanager's default, or on Telegram one line.
 {{- end }}
 {{- end }}
 

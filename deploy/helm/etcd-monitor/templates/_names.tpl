@@ -47,16 +47,6 @@
 {{- end }}
 {{- end }}
 
-{{/* A CronJob name is limited to 52 characters. It is truncated without a hash if the release name stays intact. */}}
-{{- define "etcd-monitor.name.backup" -}}
-{{- $name := include "etcd-monitor.name" . }}
-{{- $cut := print (trunc 45 $name | trimSuffix "-") "-backup" }}
-{{- $whole := and (eq $name (include "etcd-monitor.name.plain" .)) (le (len .Release.Name) 45) }}
-{{- if or $whole (le (len $name) 45) }}{{ $cut }}
-{{- else }}{{ include "etcd-monitor.fit" (list 45 $name) }}-backup
-{{- end }}
-{{- end }}
-
 {{/* The name prefix of the dashboard ConfigMaps. Under the name etcd, the "cluster" dashboard must not take the name etcd-cluster. */}}
 {{- define "etcd-monitor.name.dashboards" -}}
 {{- include "etcd-monitor.name" . }}{{ if ne (include "etcd-monitor.application" .) "etcd-monitor" }}-dashboard{{ end }}

@@ -1,4 +1,4 @@
-{{/* What the pods of the exporter and of the backup job have in common. */}}
+{{/* What the pods of the exporter and of the jobs have in common. */}}
 
 {{/* The access keys of the object store, as AWS_ variables. */}}
 {{- define "etcd-monitor.keys" -}}

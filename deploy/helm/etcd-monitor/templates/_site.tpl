@@ -158,14 +158,21 @@ constant cannot also be a kept label, because the rules join alerts with series.
 {{- $page := dig "api" "external_url" "" $values.config | trimSuffix "/" }}
 {{- include "etcd-monitor.commandsInPods" (dict "root" .root "groups" $rules.groups) }}
 {{- if or $isNative $isDisks }}{{ include "etcd-monitor.commandsOnPlatforms" (dict "root" .root "groups" $rules.groups) }}{{ end }}
+
+{{- $reserved := concat (list $site.cluster) $site.keep (keys $labels) }}
+{{- $additional := $values.prometheusOperator.additionalRuleLabels }}
+{{- range $name, $_ := $additional }}{{ if has $name $reserved }}
+{{- fail (printf "\n\nprometheusOperator.additionalRuleLabels.%s: the rules and routes identify a cluster or release by this label: choose another name.\n" $name) }}
+{{- end }}{{ end }}
+
 {{- range $rules.groups }}{{ range .rules }}{{ if .alert }}
-{{- $_ := merge .labels $labels }}
+{{- $_ := merge .labels $labels $additional }}
 {{- if $page }}{{ $_ := set .annotations "status_url" (print $page .annotations.status_url) }}
 {{- else }}{{ $_ := unset .annotations "status_url" }}{{ end }}
 {{- end }}{{ end }}{{ end }}
 
 {{- /* This follows all replacements, so that they cannot alter the site's own texts. */}}
-{{- include "etcd-monitor.customRules" (dict "root" .root "groups" $rules.groups "reserved" (concat (list $site.cluster) $site.keep (keys $labels))) }}
+{{- include "etcd-monitor.customRules" (dict "root" .root "groups" $rules.groups "reserved" $reserved) }}
 
 {{- $helpers := include "etcd-monitor.helperAlerts" .root }}
 {{- $groups := list }}

@@ -65,7 +65,7 @@ WARNING: {{ trimAll `:/"` . }} names a Service, but the pods of a preset use the
 {{- range $v.extraArgs }}
 {{- $flag := regexFind "^--[^=]+" . }}
 {{- if has (trimPrefix "--" $flag) $connectionFlags }}
-WARNING: {{ $flag }} in extraArgs reaches neither the backup job nor the commands in alerts: use config instead.
+WARNING: {{ $flag }} in extraArgs reaches neither the jobs nor the commands in alerts: use config instead.
 {{- end }}
 {{- end }}
 {{- end }}
@@ -107,6 +107,21 @@ WARNING: config.etcd.data_volume has no effect with config.clusters or preset=ma
 {{- $ofControlPlane := and (include "etcd-monitor.place" . | fromYaml) (include "etcd-monitor.keptLabels" (list . $config.etcd) | fromYaml) }}
 {{- if and $ofControlPlane $rules.nativeRules (not $rules.ownClustersOnly) }}
 WARNING: config.etcd.labels do not reach the native alerts, which cover every etcd: set prometheusOperator.ownClustersOnly, or label etcd's targets.
+{{- end }}
+
+{{- $onAlerts := concat (($config.prometheus).keep_labels | default list) (keys $rules.additionalRuleLabels) }}
+{{- $unkept := list }}
+{{- range $config.clusters | default (compact (list $config.etcd)) }}{{ range $name, $_ := .labels }}
+{{- if not (has $name $onAlerts) }}{{ $unkept = append $unkept $name }}{{ end }}
+{{- end }}{{ end }}
+{{- range uniq $unkept }}
+NOTE: The clusters' label {{ . }} reaches no alert. To route by it, add it to config.prometheus.keep_labels, or use prometheusOperator.additionalRuleLabels.
+{{- end }}
+
+{{- $defrag := .Values.defrag }}
+{{- $isDaily := regexMatch `^$|( +\*){3} *$|^@(hourly|daily|midnight)$` ($defrag.schedule | default "") }}
+{{- if and $defrag.enabled (not $isDaily) (not (hasKey (($config.prometheus).custom_rules | default dict) "EtcdDefragOverdue")) }}
+NOTE: EtcdDefragOverdue expects a run every day. For your defrag.schedule, set a longer config.prometheus.custom_rules.EtcdDefragOverdue.for.
 {{- end }}
 
 {{- $ofAlertmanager := `\{\{([^}]*[\s(|$])?\.(Alerts|Annotations|Common(Labels|Annotations)|GroupLabels|Receiver|Status|StartsAt|EndsAt|GeneratorURL)\b` }}

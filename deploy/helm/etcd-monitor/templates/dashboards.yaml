@@ -18,8 +18,8 @@ metadata:
 data:
   # The name must be unique: the sidecar writes all files to one directory.
   etcd-monitor-{{ $file }}: |
-    {{- /* The JSON is compacted, because an indented dashboard could be too large for kubectl apply. */}}
-    {{- include "etcd-monitor.fill" (dict "root" $ "file" $path "json" true) | mustFromJson | toRawJson | nindent 4 }}
+    {{- /* The files have a line for each panel and query. Indented ones would be too large for kubectl apply. */}}
+    {{- include "etcd-monitor.fill" (dict "root" $ "file" $path "json" true) | trim | nindent 4 }}
 {{- end }}
 {{- end }}
 {{- end }}

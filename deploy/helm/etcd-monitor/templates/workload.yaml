@@ -27,9 +27,9 @@
 {{- if and $operator.enabled (eq (int $operator.port) (int .Values.port)) }}
 {{- fail "\n\nThe operator and etcd-monitor share a pod: give operator.port and port different values.\n" }}
 {{- end }}
-{{- if and $operator.enabled .Values.backup.enabled }}
-{{- fail "\n\nbackup.enabled does not cover clusters defined by EtcdCluster objects: install another release for the operator.\n" }}
-{{- end }}
+{{- range $name, $job := pick .Values "backup" "defrag" }}{{ if and $operator.enabled $job.enabled }}
+{{- fail (printf "\n\n%s.enabled does not cover clusters defined by EtcdCluster objects: install another release for the operator.\n" $name) }}
+{{- end }}{{ end }}
 {{- if and $operator.enabled (include "etcd-monitor.login" .) (not $operator.tokenFile) }}
 {{- fail "\n\nconfig.api.auth.reading requires the operator to authenticate: set operator.tokenFile.\n" }}
 {{- end }}
