@@ -98,9 +98,11 @@ func (c *checkPrometheus) load(ctx context.Context, stderr io.Writer) error {
 	}
 	c.options.Site, c.options.Watchdog = file.Prometheus(), file.WatchdogHasReceiver()
 	c.options.CustomRules, c.options.DataVolumes = file.CustomRules(), file.DataVolumes()
-	if file.HasExplicitEndpoints() {
-		c.options.Clusters = file.Clusters()
-	}
+
+	// A file that only has a prometheus section describes no cluster, although it has the default one.
+	c.options.Clusters = lists.Filter(file.Clusters(), func(one config.Cluster) bool {
+		return file.HasExplicitEndpoints() || one.Name != config.DefaultName
+	})
 	return c.narrowToShare()
 }
 

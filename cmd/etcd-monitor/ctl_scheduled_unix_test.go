@@ -52,7 +52,7 @@ func TestScheduledDefragFailsOnlyIfSomebodyMustLook(t *testing.T) {
 		"outside the hours":   {flags: "--min-gain=1MiB --hours=" + otherHours, says: "outside the allowed hours"},
 		"that, as JSON":       {flags: "--min-gain=1MiB -w json --hours=" + otherHours, says: `"refusals": [`},
 		"beside another run":  {flags: "--min-gain=1MiB", lock: heldFor(time.Minute), says: "left for the next run: another operation"},
-		"after a crash":       {flags: "--min-gain=1MiB", lock: heldFor(time.Hour), code: 1, says: "ctl unlock"},
+		"after a crash":       {flags: "--min-gain=1MiB", lock: heldFor(time.Hour), code: 1, says: "if it has crashed, release the lock"},
 		"a lock in no format": {flags: "--min-gain=1MiB", lock: "?", code: 1, says: "an unknown operation"},
 	} {
 		_, err := c.Client(t).Delete(t.Context(), operationLock)

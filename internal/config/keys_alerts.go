@@ -48,7 +48,7 @@ var alertKeys = []key{
 	{path: "alerts.email.smtp_port", kind: kindInt, def: "587", check: within(1, 65535), doc: "Port of the SMTP server, unless `smtp_server` has one. Port 465 always uses TLS."},
 	{path: "alerts.email.from", kind: kindText, check: emailAddress, doc: "Sender address."},
 	{path: "alerts.email.to", kind: kindList, check: each(allChecks(notEmpty, emailAddress)), doc: "Recipient addresses."},
-	{path: "alerts.email.username", kind: kindText, doc: "User name for the SMTP server. If not set, Alertmanager does not log in."},
+	{path: "alerts.email.username", kind: kindText, doc: "User name for the SMTP server. If not set, there is no login, except the global one of [an existing Alertmanager](alerting.md#use-an-existing-alertmanager)."},
 	{path: "alerts.email.password", kind: kindSecret, doc: "Password for the SMTP server."},
 	{
 		path: "alerts.email.password_file", kind: kindText,

@@ -29,7 +29,7 @@ var maintenanceKeys = []key{
 	{path: "maintenance", kind: kindSection, doc: "Defaults for operations on clusters. Flags and API requests can override them."},
 	{
 		path: "maintenance.defragment", kind: kindSection,
-		doc: "When to defragment a member. While the NOSPACE alarm is active, only `pause` applies.",
+		doc: "When to defragment a member. While the NOSPACE alarm is active, only `pause` applies, and for a scheduled run the sizes too.",
 	},
 	{path: "maintenance.defragment.min_gain", kind: kindSize, def: "64MiB", doc: "Minimum space that the defragmentation must free."},
 	{path: "maintenance.defragment.min_quota_share", kind: kindNumber, def: "0", check: checkRatio, doc: "Minimum size of the database file, as a fraction of the space quota from 0 to 1."},

@@ -1,6 +1,7 @@
 package promcheck
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
@@ -24,17 +25,23 @@ func (j *judgement) judgeConfiguredClusters(used []*setFacts) {
 	}
 	usesExporter := slices.ContainsFunc(used, func(s *setFacts) bool { return s.name == rules.Exporter })
 
+	scraped := filter(j.clusters, func(c *scrapedCluster) bool { return c.set.name != rules.APIServer })
+	unexpected := filter(scraped, func(c *scrapedCluster) bool { return !slices.ContainsFunc(j.configured, c.hasLabels) })
+
 	for _, wanted := range j.configured {
-		// The native rules call an unnamed cluster after its job, which the configuration does not know.
-		if !usesExporter && wanted[j.site.Label()] == config.DefaultName {
-			j.addUnchecked(Unchecked{Subject: subjectNames, Reason: "whether the configured cluster is scraped: it has no name", Allowed: true})
-			continue
+		// A flag can name a cluster that the file does not, and the native rules call one without a label after its job.
+		mayBeWanted := func(c *scrapedCluster) bool {
+			isCalledAfterJob := !usesExporter && c.markers[0].Labels[j.site.Label()] == ""
+			return wanted[j.site.Label()] == config.DefaultName || isCalledAfterJob
 		}
 
-		isWanted := func(c *scrapedCluster) bool {
-			return c.set.name != rules.APIServer && mergeLabels(c.identity, wanted).String() == c.identity.String()
-		}
-		if !slices.ContainsFunc(j.clusters, isWanted) {
+		switch {
+		case slices.ContainsFunc(scraped, func(c *scrapedCluster) bool { return c.hasLabels(wanted) }):
+			continue
+		case slices.ContainsFunc(unexpected, mayBeWanted):
+			reason := "whether the configured cluster " + wanted.String() + " is scraped under another name"
+			j.addUnchecked(Unchecked{Subject: subjectNames, Reason: reason, Allowed: true})
+		default:
 			j.addFinding(Finding{
 				Code: codeClusterNotScraped, Severity: cluster.Critical,
 				Text: "These clusters are in the configuration, but the rules have no series with their labels, so no alert about them can fire.",
@@ -43,4 +50,9 @@ func (j *judgement) judgeConfiguredClusters(used []*setFacts) {
 			}, wanted.String())
 		}
 	}
+}
+
+// hasLabels reports whether these labels are among those that identify the cluster.
+func (c *scrapedCluster) hasLabels(some labels) bool {
+	return maps.Equal(mergeLabels(c.identity, some), c.identity)
 }

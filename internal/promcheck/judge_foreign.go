@@ -57,8 +57,10 @@ func takesForMember(s promql.Selector, exporter labels, members []sample) bool {
 		return false
 	}
 
-	// A rule that spells out the exporter's job means to read it, unless the members are in that job too.
-	if job := exporter["job"]; strings.Contains(s.String(), job) {
+	// A rule that takes exactly the exporter's job means to read it, unless the members are in that job too.
+	job := exporter["job"]
+	readsJob := func(name string) bool { return reads(mergeLabels(exporter, labels{"job": name})) }
+	if !readsJob(job+"-other") && !readsJob("other-"+job) {
 		return slices.ContainsFunc(members, func(m sample) bool { return m.Labels["job"] == job && reads(m.Labels) })
 	}
 
@@ -66,11 +68,12 @@ func takesForMember(s promql.Selector, exporter labels, members []sample) bool {
 	return slices.ContainsFunc(members, func(m sample) bool { return reads(m.Labels) }) || reads(replaceEtcd(exporter, "etcd"))
 }
 
-// replaceEtcd returns a target's labels with another value in place of each one that mentions etcd.
+// replaceEtcd returns a target's labels with another value in place of each one that mentions etcd, except
+// for the namespace.
 func replaceEtcd(target labels, replacement string) labels {
 	replaced := target.without()
 	for name, value := range replaced {
-		if strings.Contains(value, "etcd") {
+		if name != "namespace" && strings.Contains(value, "etcd") {
 			replaced[name] = replacement
 		}
 	}

@@ -12,7 +12,7 @@ import (
 // judgeGlobalConflicts reports global settings that lose the messages of our receivers, or leak through them.
 func (j *judgement) judgeGlobalConflicts() {
 	for _, c := range j.routing.value.conflicts {
-		j.addFinding(Finding{Code: codeGlobalConflict, Severity: cluster.Critical, Text: c.Harm, Advice: c.Remedy}, sanitize(c.Receiver))
+		j.addFinding(Finding{Code: codeGlobalConflict, Severity: criticalIf(!c.MayBeHarmless), Text: c.Harm, Advice: c.Remedy}, sanitize(c.Receiver))
 	}
 }
 

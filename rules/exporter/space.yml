@@ -174,7 +174,7 @@ groups:
         annotations:
           summary: 'The scheduled defragmentation of {{ $labels.member }} in etcd cluster {{ $labels.cluster }} is overdue.'
           description: >-
-            {{ $labels.member }} in {{ $labels.cluster }} has needed a defragmentation for more than two days. The job is
+            {{ $labels.member }} in {{ $labels.cluster }} still needs a defragmentation. The job is
             failing, is not running, or never starts within the allowed hours.
           resolved: 'The scheduled defragmentation of {{ $labels.member }} in etcd cluster {{ $labels.cluster }} was overdue.'
           command: etcd-monitor ctl defrag --dry-run ${cluster_flags}

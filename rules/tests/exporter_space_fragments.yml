@@ -46,6 +46,10 @@ tests:
       - {series: 'etcd_monitor_member_db_size_bytes{cluster="prod",member="busy",instance="a:8080",job="etcd-monitor"}', values: '900000000x720 800000000x800'}
     promql_expr_test:
       - {eval_time: 49h59m, expr: 'ALERTS{alertname="EtcdDefragOverdue",alertstate="firing"}', exp_samples: []}
+      - eval_time: 50h
+        expr: ALERTS{alertname="EtcdDefragOverdue",alertstate="firing"}
+        exp_samples:
+          - {value: 1, labels: 'ALERTS{alertname="EtcdDefragOverdue",alertstate="firing",cluster="prod",member="m1",severity="warning",origin="exporter",kind="defrag_overdue",type="disk_usage"}'}
       - {eval_time: 50h30m, expr: 'ALERTS{alertname="EtcdDefragOverdue",alertstate="firing"}', exp_samples: []}
     alert_rule_test:
       - alertname: EtcdDefragOverdue
@@ -54,7 +58,7 @@ tests:
           - exp_labels: {cluster: prod, member: m1, severity: warning, origin: exporter, kind: defrag_overdue, type: disk_usage}
             exp_annotations:
               summary: The scheduled defragmentation of m1 in etcd cluster prod is overdue.
-              description: m1 in prod has needed a defragmentation for more than two days. The job is failing, is not running, or never starts within the allowed hours.
+              description: m1 in prod still needs a defragmentation. The job is failing, is not running, or never starts within the allowed hours.
               resolved: The scheduled defragmentation of m1 in etcd cluster prod was overdue.
               command: etcd-monitor ctl defrag --dry-run --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root

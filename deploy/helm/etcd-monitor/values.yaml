@@ -93,7 +93,7 @@ backup:
 # config.maintenance.defragment. If it stops doing its job, EtcdDefragOverdue fires.
 defrag:
   enabled: false
-  # By default at 03:47, or twice an hour if the conditions have hours, which are in UTC.
+  # By default at 03:47. With hours among the conditions, it is when they begin, and both are in UTC.
   schedule: ""
   # Required with one or two voting members, whose clients all have to wait.
   allowOutage: false

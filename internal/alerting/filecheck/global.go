@@ -4,16 +4,19 @@ import (
 	"cmp"
 	"fmt"
 	"net"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/prometheus/alertmanager/pkg/labels"
 	"go.yaml.in/yaml/v4"
+	"golang.org/x/net/http/httpproxy"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/alerting/rulefile"
 	"github.com/etcd-monitor/etcd-monitor/internal/alerting/yamlnode"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
 
@@ -24,6 +27,8 @@ type GlobalConflict struct {
 	Receiver     string
 	Path         string // of the receiver's entry
 	Harm, Remedy string // whole sentences
+	// MayBeHarmless is true if the receiver lacks a proxy or a CA, which its server may not need.
+	MayBeHarmless bool
 
 	entry *yaml.Node
 }
@@ -68,7 +73,7 @@ func ourReceivers(top *yaml.Node) map[string]bool {
 
 	var visit func(route *yaml.Node, isOurs bool)
 	visit = func(route *yaml.Node, isOurs bool) {
-		isOurs = isOurs || slices.ContainsFunc(yamlnode.Items(yamlnode.Get(route, "matchers")), marksOurRoute)
+		isOurs = isOurs || isOurRoute(route)
 
 		name := yamlnode.Text(route, "receiver")
 		if was, seen := ours[name]; was || !seen {
@@ -83,13 +88,17 @@ func ourReceivers(top *yaml.Node) map[string]bool {
 	return ours
 }
 
-func marksOurRoute(matcher *yaml.Node) bool {
-	m, err := labels.ParseMatcher(matcher.Value)
-	if err != nil {
-		return false // checkMatchers reports it.
+func isOurRoute(route *yaml.Node) bool {
+	values := map[string]string{}
+	for _, text := range yamlnode.Items(yamlnode.Get(route, "matchers")) {
+		m, err := labels.ParseMatcher(text.Value) // checkMatchers reports an error.
+		if err == nil && (m.Type == labels.MatchEqual || m.Type == labels.MatchRegexp) {
+			values[m.Name] = m.Value
+		}
 	}
-	return m.Value == strings.Join(rulefile.Names, "|") && m.Type == labels.MatchRegexp ||
-		m.Value == rulefile.WatchdogAlert && m.Type == labels.MatchEqual
+
+	takesAllOfOurs := values["alertname"] == "Etcd.+" && values["origin"] == strings.Join(rulefile.Names, "|")
+	return takesAllOfOurs || values["alertname"] == rulefile.WatchdogAlert
 }
 
 // siteRelays returns the hosts for which the global mail settings are meant: the global one, or without it, those of
@@ -213,15 +222,44 @@ func (h *heir) checkInheritedHTTP() {
 
 func (h *heir) checkOwnHTTP() {
 	own, global := yamlnode.Get(h.entry, "http_config"), yamlnode.Get(h.global, "http_config")
+	server := h.webhookURL()
+	isDirect := server != nil && bypassesProxy(global, server)
+	isPlain := server != nil && server.Scheme == "http"
 
-	if hasProxy(global) && !hasProxy(own) {
+	if hasProxy(global) && !hasProxy(own) && !isDirect {
 		h.report("This receiver has an http_config of its own, so it does not use the global proxy.",
 			"Copy the proxy settings into it. If its server needs no proxy, also list that in no_proxy.")
 	}
-	if hasCA(global) && !hasCA(own) {
+	if hasCA(global) && !hasCA(own) && !isPlain {
 		h.report("This receiver has an http_config of its own, so it does not trust the global CAs.",
 			"Set tls_config.ca_file in it, to the same file or to the system's CAs.")
 	}
+
+	for i := range h.conflicts {
+		h.conflicts[i].MayBeHarmless = true
+	}
+}
+
+// webhookURL returns the address of a webhook, or nil if it is unknown. A running Alertmanager does not report it.
+func (h *heir) webhookURL() *url.URL {
+	address := yamlnode.Text(h.entry, "url")
+	if file := yamlnode.Text(h.entry, "url_file"); file != "" && !h.isResolved {
+		text, _ := textfile.ReadRegular(file, config.MaxFile) // checkSecretFile reports an error.
+		address = strings.TrimSpace(string(text))
+	}
+
+	u, err := url.Parse(address)
+	if err != nil || u.Host == "" {
+		return nil
+	}
+	return u
+}
+
+// bypassesProxy asks the library that Alertmanager uses whether no_proxy covers a server.
+func bypassesProxy(http *yaml.Node, server *url.URL) bool {
+	proxy, except := yamlnode.Text(http, "proxy_url"), yamlnode.Text(http, "no_proxy")
+	through, err := (&httpproxy.Config{HTTPProxy: proxy, HTTPSProxy: proxy, NoProxy: except}).ProxyFunc()(server)
+	return except != "" && err == nil && through == nil
 }
 
 func hasProxy(http *yaml.Node) bool {
@@ -259,8 +297,8 @@ func (h *heir) checkMail(relays []string) {
 
 	switch {
 	case isOtherRelay && (sendsPassword || sendsSecret):
-		h.report("The global mail login is offered to this receiver's server, which is not the one that it is for.",
-			"Move the smtp_auth settings to your own mail receivers.")
+		h.report("The global mail login is offered to this receiver's server, which is not the global smtp_smarthost.",
+			"Move the smtp_auth settings to your own mail receivers. If they are meant for this server, name it in smtp_smarthost.")
 	case isOtherUser && sendsSecret:
 		h.report("The global smtp_auth_secret is used with this receiver's user name, so the login can fail.",
 			"Move it to your own mail receivers, as auth_secret.")

@@ -10,11 +10,12 @@ func TestInnocentGlobalSettingsPass(t *testing.T) {
 	const (
 		file = `
 global: {%s}
-route: {receiver: theirs, routes: [{matchers: ['origin =~ "exporter|native|apiserver"'], routes: [{receiver: etcd-ours}, {receiver: theirs}]}]}
+route: {receiver: theirs, routes: [{matchers: ['alertname =~ "Etcd.+"', 'origin =~ "exporter|native|apiserver"'], routes: [{receiver: etcd-ours}, {receiver: theirs}]}]}
 receivers: [{name: theirs, %s}, {name: etcd-ours, %s}, {name: etcd-team, webhook_configs: [{url: "http://team"}]}]`
-		login   = "smtp_from: a@example.com, smtp_auth_username: a, smtp_auth_password: b"
-		bearer  = "http_config: {authorization: {credentials: a}}"
-		webhook = `webhook_configs: [{url: "http://hook"}]`
+		login    = "smtp_from: a@example.com, smtp_auth_username: a, smtp_auth_password: b"
+		bearer   = "http_config: {authorization: {credentials: a}}"
+		webhook  = `webhook_configs: [{url: "http://hook"}]`
+		ownLogin = `webhook_configs: [{url: "http://hook", http_config: {authorization: {credentials: ours}}}]`
 	)
 
 	for name, c := range map[string]struct{ global, theirs, ours, want string }{
@@ -24,6 +25,9 @@ receivers: [{name: theirs, %s}, {name: etcd-ours, %s}, {name: etcd-team, webhook
 		"a Slack app, on purpose":              {global: "slack_app_token: a", ours: "slack_configs: [{channel: a}]"},
 		"a Slack app beside an inline webhook": {global: "slack_app_token: a", ours: `slack_configs: [{api_url: "http://hook"}]`},
 		"a gateway for PagerDuty":              {global: bearer + `, pagerduty_url: "http://gateway"`, ours: "pagerduty_configs: [{routing_key: a}]"},
+		"a CA, and a webhook without TLS":      {global: "http_config: {tls_config: {ca: a}}", ours: ownLogin},
+		"a proxy for other servers":            {global: `http_config: {proxy_url: "http://proxy", no_proxy: hook}`, ours: ownLogin},
+		"a proxy for this server":              {global: `http_config: {proxy_url: "http://proxy", no_proxy: other}`, ours: ownLogin, want: "global proxy"},
 		"the same relay on another port":       {global: login + ", smtp_smarthost: 'Mail.example:587'", ours: "email_configs: [{to: b, smarthost: 'mail.example:25'}]"},
 		"the relay of the site's receivers": {
 			global: login, theirs: "email_configs: [{to: b, smarthost: 'mail:25'}]", ours: "email_configs: [{to: b, smarthost: 'mail:25'}]",

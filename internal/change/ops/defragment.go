@@ -201,8 +201,9 @@ func (d Defragment) skipReason(f *Facts, m *cluster.Member) string {
 		return "it does not report its database size"
 	}
 
+	// During the alarm, every byte counts. But a job would block each member again at every run, for nothing.
 	gain := db.gain()
-	if f.NoSpace() {
+	if f.NoSpace() && !d.Scheduled {
 		return ""
 	}
 	if gain < d.MinGain {

@@ -402,7 +402,7 @@ func (r *runner) do(ctx context.Context, handler stepHandler, f *Facts, s *Step)
 		}
 
 		// The transfer took time, in which a backup may have begun.
-		after, err := r.awaitAllowedAfterBackup(ctx, handler, s)
+		after, err := r.awaitAllowed(ctx, handler, s)
 		if err != nil {
 			return err
 		}

@@ -42,10 +42,10 @@ func IsPostponed(err error) bool {
 }
 
 // awaitAllowedAfterBackup is like awaitAllowed, but a scheduled run also waits for a backup to end, because nobody
-// is there to repeat it.
+// is there to repeat it. The limit is for the whole run, so that waiting does not make its lock stale.
 func (r *runner) awaitAllowedAfterBackup(ctx context.Context, handler stepHandler, s *Step) (Facts, error) {
 	d, _ := r.operation.(Defragment)
-	limit := time.Now().Add(r.timeouts.Settle)
+	limit := r.result.Started.Add(r.timeouts.Settle)
 
 	for {
 		f, err := r.awaitAllowed(ctx, handler, s)

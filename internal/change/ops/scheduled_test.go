@@ -45,3 +45,14 @@ func TestOnlyHoursAndFreshLocksPostponeARun(t *testing.T) {
 		}
 	}
 }
+
+func TestScheduledRunNeedsAGainDuringNoSpace(t *testing.T) {
+	f := healthy(3, full)
+
+	for scheduled, want := range map[bool]bool{false: true, true: false} {
+		p := Defragment{MinGain: 1 << 40, Scheduled: scheduled}.Plan(f)
+		if !f.NoSpace() || p.Allowed() != want || len(p.Refusals) > 0 {
+			t.Errorf("if scheduled is %t, the plan is %+v", scheduled, p)
+		}
+	}
+}

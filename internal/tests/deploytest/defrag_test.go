@@ -40,7 +40,8 @@ func TestChartDefragJobHasSafeDefaults(t *testing.T) {
 	for values, want := range map[string]string{
 		"defrag.allowOutage=true":                         "--allow-outage",
 		"defrag.schedule=@weekly":                         "NOTE: EtcdDefragOverdue expects a run every day",
-		"config.maintenance.defragment.hours=22:00-23:00": `schedule: "17,47 * * * *"`,
+		"config.maintenance.defragment.hours=08:09-09:00": "schedule: \"10 8 * * *\"\n  timeZone: \"Etc/UTC\"",
+		"config.maintenance.defragment.hours=23:59-05:00": `schedule: "0 0 * * *"`,
 	} {
 		if text := template(t, "", "preset=kubeadm", withDefrag, values); !bytes.Contains(text, []byte(want)) {
 			t.Errorf("with %s, the objects lack %q", values, want)

@@ -88,7 +88,7 @@ func TestChartRuleLabelsLeaveAlertsAsTheyWere(t *testing.T) {
 func TestChartRefusesRuleLabelsThatAlertsUse(t *testing.T) {
 	suite.Kubernetes(t)
 	for label, values := range map[string]string{
-		"severity": "", "member": "", "cluster": "", "etcd_monitor_release": "", "no-name": "",
+		"severity": "", "member": "", "mountpoint": "", "cluster": "", "etcd_monitor_release": "", "no-name": "",
 		"etcd":      "config.prometheus.cluster_label=etcd",
 		"team":      "config.prometheus.keep_labels={team}",
 		"namespace": "prometheusOperator.ownClustersOnly=true",

@@ -39,7 +39,7 @@ func customRulesSchema(t *testing.T) object {
 		"for":         object{"type": "string", "pattern": config.DelayPattern},
 		"severity":    object{"enum": []string{"critical", "warning"}},
 		"annotations": object{"type": "object", "propertyNames": labelName(), "additionalProperties": object{"type": "string"}},
-		"labels":      alertLabelsSchema(),
+		"labels":      alertLabelsSchema(config.AlertLabels),
 	}}
 	return object{"type": "object", "additionalProperties": false, "patternProperties": object{anyOf(all): entry}, "allOf": restrictions}
 }
@@ -47,11 +47,11 @@ func customRulesSchema(t *testing.T) object {
 func labelName() object { return object{"pattern": "^([a-zA-Z]|_[a-zA-Z0-9]|_$)[a-zA-Z0-9_]*$"} }
 
 // alertLabelsSchema returns the schema of the labels that a site may add to an alert.
-func alertLabelsSchema() object {
+func alertLabelsSchema(used []string) object {
 	value := refusal(object{"pattern": config.SampleValuePattern}, "the alert would start again whenever the value changes: use an annotation")
 	value["type"], value["minLength"] = "string", 1
 
-	taken := "^(" + strings.Join(config.AlertLabels, "|") + ")$"
+	taken := "^(" + strings.Join(used, "|") + ")$"
 	return object{
 		"type": "object", "propertyNames": labelName(), "additionalProperties": value,
 		"patternProperties": object{taken: refusal(object{}, "the rules or routes use this label: choose another name")},

@@ -107,7 +107,7 @@ func TestHelmSchemaCoversAllConfigKeys(t *testing.T) {
 	values := in[object](t, schema, "properties")
 	values["config"], values["clusterName"], values["endpoints"] = schemas[""], schemas["etcd.name"], schemas["etcd.endpoints"]
 	in[object](t, values, "backup", "properties", "address")["allOf"] = schemas["backup.directory"]["allOf"]
-	in[object](t, values, "prometheusOperator", "properties")["additionalRuleLabels"] = alertLabelsSchema()
+	in[object](t, values, "prometheusOperator", "properties")["additionalRuleLabels"] = alertLabelsSchema(append(slices.Clone(config.AlertLabels), config.VolumeLabel))
 	schema["if"] = object{"properties": object{"extraArgs": object{"maxItems": 0}, "extraEnv": object{"maxItems": 0}}}
 	schema["then"] = withoutFlags
 

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	htmltemplate "html/template"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -179,14 +180,7 @@ func TestNotificationsFitChannelSizeLimits(t *testing.T) {
 			t.Errorf("the title does not name the cluster: %s", title)
 		}
 
-		// Some members have recovered, and the chart's message is HTML, which older Alertmanagers measure with its entities.
-		for recovered := range alerts {
-			mixed := slices.Clone(alerts)
-			for i := range recovered {
-				mixed[i].Status = "resolved"
-			}
-			limits.Telegram.Check(t, r.Alert, htmltemplate.HTMLEscapeString(render(chatMessage, mixed)))
-		}
+		checkFitsTelegramAsHTML(t, render, alerts)
 
 		isPageOfAll := r.Labels["severity"] == "critical" && len(alerts) == limits.WorstCaseMembers
 		if isPageOfAll && (longestPage == nil || len(render(chatMessage, alerts)) > len(render(chatMessage, longestPage))) {
@@ -194,6 +188,25 @@ func TestNotificationsFitChannelSizeLimits(t *testing.T) {
 		}
 	}
 	recordLongestPage(t, longestPage)
+}
+
+// checkFitsTelegramAsHTML covers the chart's message, which is lost if it is too long. Older Alertmanagers count its
+// entities too. Some members may have recovered, and a site may have longer descriptions.
+func checkFitsTelegramAsHTML(t *testing.T, render func(string, template.Alerts) string, alerts template.Alerts) {
+	t.Helper()
+	for recovered := range alerts {
+		for added := 0; added <= 800; added += 100 {
+			changed := slices.Clone(alerts)
+			for i := range changed {
+				changed[i].Annotations = maps.Clone(changed[i].Annotations)
+				changed[i].Annotations["description"] += strings.Repeat(" word", added/5)
+				if i < recovered {
+					changed[i].Status = "resolved"
+				}
+			}
+			limits.Telegram.Check(t, alerts[0].Labels["alertname"], htmltemplate.HTMLEscapeString(render(chatMessage, changed)))
+		}
+	}
 }
 
 // recordLongestPage keeps the page that TestPageArrivesThroughAnyAlertmanager sends.

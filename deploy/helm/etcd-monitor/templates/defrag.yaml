@@ -3,14 +3,25 @@
 {{- $place := include "etcd-monitor.place" . | fromYaml }}
 {{- $hostFiles := and (not (empty $place)) (not .Values.tls.secretName) }}
 {{- $security := include "etcd-monitor.security" (dict "root" . "user" (ternary $place.user 65532 $hostFiles | int)) | fromYaml }}
-{{- /* The hours are in the pod's time zone and the schedule is in the controller's, so no single time would be sure to be within them. */}}
-{{- $usualSchedule := ternary "47 3 * * *" "17,47 * * * *" (empty ((.Values.config.maintenance).defragment).hours) }}
+
+{{- /* With allowed hours, the job starts a minute after they begin, in the time zone of its pod. */}}
+{{- $schedule := "47 3 * * *" }}
+{{- $zone := "" }}
+{{- with regexFindAll "[0-9]+" (((.Values.config.maintenance).defragment).hours | default "") 2 }}
+{{- $minutes := add (mul (atoi (first .)) 60) (atoi (last .)) 1 }}
+{{- $schedule = printf "%d %d * * *" (mod $minutes 60) (mod (div $minutes 60) 24) }}
+{{- $zone = "Etc/UTC" }}
+{{- range $.Values.extraEnv }}{{ if and (eq .name "TZ") .value }}{{ $zone = .value }}{{ end }}{{ end }}
+{{- end }}
 apiVersion: batch/v1
 kind: CronJob
 metadata:
   {{- include "etcd-monitor.job.metadata" (list . "defrag") | nindent 2 }}
 spec:
-  schedule: {{ .Values.defrag.schedule | default $usualSchedule | quote }}
+  schedule: {{ .Values.defrag.schedule | default $schedule | quote }}
+  {{- with $zone }}
+  timeZone: {{ quote . }}
+  {{- end }}
   concurrencyPolicy: Forbid
   startingDeadlineSeconds: 3600
   jobTemplate:
