@@ -1247,11 +1247,14 @@ spec:
           # Fires when a certificate expires within `certificate_critical_seconds`.
           expr: |-
             # starts
-            # The time left is below the critical limit.
+            # The time left is below the critical limit. No other page foresees this outage, so without the limit's
+            # series, its default applies.
             min by (cluster, endpoint, file, subject) (label_replace(label_join(
               last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[12m])
             , "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")) - time()
-            < on (cluster) group_left () etcd_monitor:threshold{name="certificate_critical_seconds"}
+            < on (cluster) group_left () (
+              etcd_monitor:threshold{name="certificate_critical_seconds"} or on (cluster) 172800 * group by (cluster) (etcd_monitor_cluster_up)
+            )
             # The page does not start if another file or subject has taken the certificate's place by then.
             unless on (cluster, endpoint, file, subject) (
               label_replace(label_join(

@@ -18,6 +18,7 @@ import (
 	promconfig "github.com/prometheus/common/config"
 	"github.com/prometheus/common/model"
 
+	"github.com/etcd-monitor/etcd-monitor/internal/base/textfile"
 	"github.com/etcd-monitor/etcd-monitor/internal/base/webclient"
 	"github.com/etcd-monitor/etcd-monitor/internal/config"
 )
@@ -180,6 +181,11 @@ func (g Gateway) client() (*http.Client, error) {
 	}
 	if err := c.Validate(); err != nil {
 		return nil, err
+	}
+	if g.KeyFile != "" {
+		if _, err := textfile.ReadKeyPair(g.CertFile, g.KeyFile); err != nil {
+			return nil, fmt.Errorf("client certificate %s with key %s: %w", g.CertFile, g.KeyFile, err)
+		}
 	}
 	return promconfig.NewClientFromConfig(c, "pushgateway")
 }

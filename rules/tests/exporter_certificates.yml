@@ -65,3 +65,12 @@ tests:
               run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdCertificateExpiring.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod
+
+  - name: the page has the default limit if a filter drops the thresholds
+    interval: 1m
+    input_series:
+      - {series: 'etcd_monitor_cluster_up{cluster="prod",instance="a:8080",job="etcd-monitor"}', values: '1x30'}
+      - {series: 'etcd_monitor_certificate_not_after_timestamp_seconds{cluster="prod",endpoint="https://m1:2379",kind="server",subject="CN=m1",instance="a:8080",job="etcd-monitor"}', values: '173400x30'}
+    promql_expr_test:
+      - {eval_time: 20m, expr: 'ALERTS{alertname="EtcdCertificateExpiring",alertstate="firing"}', exp_samples: []}
+      - {eval_time: 21m, expr: 'count by (severity) (ALERTS{alertname="EtcdCertificateExpiring",alertstate="firing"})', exp_samples: [{value: 1, labels: '{severity="critical"}'}]}

@@ -308,3 +308,11 @@ func TestNativeRulesApplyConfiguredLimits(t *testing.T) {
 		}
 	}
 }
+
+func TestCertificatePageFallsBackOnTheExportersDefault(t *testing.T) {
+	limit := config.Thresholds{}.Value(config.ThresholdCertificateCritical)
+	hasDefault := func(r rule) bool { return strings.Contains(r.Expr, fmt.Sprintf("or on (cluster) %.0f * ", limit)) }
+	if !slices.ContainsFunc(rulesOf(t, exporterRules), hasDefault) {
+		t.Errorf("no rule has the default of %.0f seconds", limit)
+	}
+}

@@ -1019,11 +1019,14 @@ groups:
       - alert: EtcdCertificateExpiring
         expr: |-
           # starts
-          # The time left is below the critical limit.
+          # The time left is below the critical limit. No other page foresees this outage, so without the limit's
+          # series, its default applies.
           min by («cluster:», endpoint, file, subject«keep:, LABEL») (label_replace(label_join(
             last_over_time(etcd_monitor_certificate_not_after_timestamp_seconds[12m])
           , "was", "", "endpoint"), "endpoint", "$1", "exported_endpoint", "(.+)")) - time()
-          < on («cluster:»«keep:, LABEL») group_left () etcd_monitor:threshold{name="certificate_critical_seconds"}
+          < on («cluster:»«keep:, LABEL») group_left () (
+            etcd_monitor:threshold{name="certificate_critical_seconds"} or on («cluster:»«keep:, LABEL») 172800 * group by («cluster:»«keep:, LABEL») (etcd_monitor_cluster_up)
+          )
           # The page does not start if another file or subject has taken the certificate's place by then.
           unless on («cluster:», endpoint, file, subject«keep:, LABEL») (
             label_replace(label_join(
