@@ -67,6 +67,8 @@ var readDirectly = map[string]string{
 	"explain": "format platform", "export": "format", "remedies test": "cluster from to", "remedies reset": "cluster",
 	"render dashboards": "out", "render alertmanager": "out secrets-dir", "benchmark compare": "allowed allow-differences format",
 	"benchmark disk": "force scenario label",
+	// It takes every flag of render rules, so that one set of flags serves both, and tests the rules that they give.
+	"render tests": "runbook-base-url dashboard-base-url web.external-url prometheus.helper-alerts",
 	// The limits go to the native rules as a whole, and a test of those tries each.
 	"render all": "out secrets-dir quota native-limit.*",
 }

@@ -1,5 +1,6 @@
 groups:
-  # Growth over hours.
+  # Growth over hours. The exceptions read the ratios, which outlast a lost scrape at any interval, because one
+  # that lapsed for a single evaluation would start the alert.
   - name: etcd-monitor-growth-trends
     interval: 1m
     rules:
@@ -28,19 +29,20 @@ groups:
           unless max_over_time(etcd_monitor:db_data_burst_ratio[2h])
             > 0.9 * (max_over_time(etcd_monitor:db_data_ratio[2h]) - min_over_time(etcd_monitor:db_data_ratio[6h]))
           # Below half the quota, it is ignored after any large burst.
-          unless (max_over_time(etcd_monitor:db_data_burst_ratio[2h]) > 0.03 and etcd_monitor:db_in_use_bytes < etcd_monitor:db_quota_bytes / 2)
+          unless (max_over_time(etcd_monitor:db_data_burst_ratio[2h]) > 0.03 and last_over_time(etcd_monitor:db_data_ratio[3m]) < 0.5)
 
       # Most of the growth was compacted away. The file keeps its size, so it still yields a forecast.
       # Tested in rules/tests/exporter_growth_filling.yml.
       - record: etcd_monitor:db_growth_compacted
         expr: |-
-          etcd_monitor:db_in_use_bytes < 0.9 * max_over_time(etcd_monitor:db_in_use_bytes[2h])
-          and etcd_monitor:db_in_use_bytes < (min_over_time(etcd_monitor:db_in_use_bytes[2h]) + etcd_monitor:db_size_bytes) / 2
+          last_over_time(etcd_monitor:db_data_ratio[3m]) < 0.9 * max_over_time(etcd_monitor:db_data_ratio[2h])
+          and last_over_time(etcd_monitor:db_data_ratio[3m])
+            < (min_over_time(etcd_monitor:db_data_ratio[2h]) + last_over_time(etcd_monitor:db_file_ratio[3m])) / 2
           # The quota applies to the file.
-          and etcd_monitor:db_quota_ratio <= 0.95
+          and last_over_time(etcd_monitor:db_file_ratio[3m]) <= 0.95
           # Regular batches have been leaving more and more data behind.
-          unless min_over_time(etcd_monitor:db_in_use_bytes[2h]) - min_over_time(etcd_monitor:db_in_use_bytes[6h])
-            > (etcd_monitor:db_quota_bytes - etcd_monitor:db_in_use_bytes) / 48
+          unless min_over_time(etcd_monitor:db_data_ratio[2h]) - min_over_time(etcd_monitor:db_data_ratio[6h])
+            > (1 - last_over_time(etcd_monitor:db_data_ratio[3m])) / 48
 
   # When the database will reach its quota.
   - name: etcd-monitor-growth

@@ -177,7 +177,7 @@ groups:
             {{ $labels.member }} in {{ $labels.cluster }} still needs a defragmentation. The job is
             failing, is not running, or never starts within the allowed hours.
           resolved: 'The scheduled defragmentation of {{ $labels.member }} in etcd cluster {{ $labels.cluster }} was overdue.'
-          command: etcd-monitor ctl defrag --dry-run ${cluster_flags}
+          command: etcd-monitor ctl defrag --dry-run --hours= ${cluster_flags}
           run_on: the exporter's host, as root
           runbook_url: ${runbook_url}
           dashboard_url: ${cluster_dashboard}

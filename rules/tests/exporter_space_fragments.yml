@@ -60,7 +60,7 @@ tests:
               summary: The scheduled defragmentation of m1 in etcd cluster prod is overdue.
               description: m1 in prod still needs a defragmentation. The job is failing, is not running, or never starts within the allowed hours.
               resolved: The scheduled defragmentation of m1 in etcd cluster prod was overdue.
-              command: etcd-monitor ctl defrag --dry-run --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
+              command: etcd-monitor ctl defrag --dry-run --hours= --config.file=/etc/etcd-monitor/etcd-monitor.yml --cluster='prod'
               run_on: the exporter's host, as root
               runbook_url: https://github.com/etcd-monitor/etcd-monitor/blob/main/docs/runbooks/EtcdDefragOverdue.md
               dashboard_url: /d/etcd-monitor-cluster?var-cluster=prod

@@ -64,11 +64,14 @@ func (c *amChecker) checkChannels(top *yaml.Node) {
 }
 
 // checkSlackChannel reports a `channel` that Slack ignores if the webhook belongs to a Slack app. Legacy custom
-// integrations honour the setting, and the URL does not reveal the webhook's type.
+// integrations honour the setting, and the URL does not reveal the webhook's type. A token needs the channel.
 func (c *amChecker) checkSlackChannel(slack, global *yaml.Node, path string) {
 	address := cmp.Or(yamlnode.Text(slack, "api_url"), yamlnode.Text(global, "slack_api_url"))
 	mayBeApp := address == "" || strings.HasPrefix(address, "https://hooks.slack.com/")
-	if mayBeApp && yamlnode.Text(slack, "channel") != "" {
+	hasToken := cmp.Or(yamlnode.Text(slack, "app_token"), yamlnode.Text(slack, "app_token_file"),
+		yamlnode.Text(global, "slack_app_token"), yamlnode.Text(global, "slack_app_token_file")) != ""
+	usesToken := hasToken && yamlnode.Text(slack, "api_url") == ""
+	if mayBeApp && !usesToken && yamlnode.Text(slack, "channel") != "" {
 		c.addProblem(yamlnode.Get(slack, "channel"), path+".channel",
 			"Slack ignores channel, username and icon for app webhooks: alerts go to the channel that the webhook was created for")
 	}

@@ -165,6 +165,8 @@ func TestSlackWarnings(t *testing.T) {
 		"receivers: [{name: a, slack_configs: [{api_url: 'https://hooks.slack.com/services/T/B/x'}]}]\n":                             "",
 		"receivers: [{name: a, slack_configs: [{api_url: 'https://mattermost.example.com/hooks/x', channel: '#etcd'}]}]\n":           "",
 		"global: {slack_api_url: 'https://slack.com/api/chat.postMessage'}\nreceivers: [{name: a, slack_configs: [{channel: c}]}]\n": "",
+		"global: {slack_app_token: a}\nreceivers: [{name: a, slack_configs: [{channel: c}]}]\n":                                      "",
+		"receivers: [{name: a, slack_configs: [{channel: c, app_token_file: /token}]}]\n":                                            "",
 	} {
 		file := filepath.Join(t.TempDir(), "alertmanager.yml")
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {

@@ -24,7 +24,7 @@ type layout struct {
 // fire, with the same labels, once each. intervals_test.go has other scrape intervals.
 var layouts = []layout{
 	{"Kubernetes", "exporter_*.yml", 300, inKubernetes, nil},
-	{"labels replaced", "exporter_*.yml", 50, replaced, nil},
+	{"labels replaced", "exporter_*.yml", 40, replaced, nil},
 	// Those two are about the number of probes, which doubles. That does no harm: it is only
 	// compared with the minimum for a percentile.
 	{"two replicas", "*.yml", 1000, replicated, map[string]bool{"exporter_latency_rates.yml": true, "exporter_latency_budget.yml": true}},
