@@ -17,9 +17,9 @@ import (
 
 // Alertmanager checks an Alertmanager configuration. It finds common errors that Alertmanager rejects at
 // startup, and those that would not surface until the first alert: missing secret files, undefined or failing
-// templates, and global settings that harm our receivers. It reads the files that the configuration refers to, so run it on Alertmanager's host.
-// The returned error is a config.Problems, and the warnings are about Slack and email. It reads the file only
-// once, because that may be a pipe.
+// templates, and global settings that harm our receivers. It reads the files that the configuration refers to, so
+// run it on Alertmanager's host. The returned error is a config.Problems, and the warnings are about Slack and
+// email. It reads the file only once, because that may be a pipe.
 func Alertmanager(file string) (warnings config.Problems, _ error) {
 	c := newAMChecker(file)
 	top := c.parseMapping()
