@@ -65,9 +65,10 @@ func TestRecordingsContainAllMetricsUsedByRules(t *testing.T) {
 	text, err := os.ReadFile(metricsFile)
 	etcdtest.OK(t, err)
 
-	// No recorded fault involves two clusters of one name or many leases, and no alert reads the availability.
+	// No recorded fault involves two clusters of one name, many leases or a scheduled defragmentation, and no alert
+	// reads the availability.
 	kept := append(slices.Concat(strings.Fields(string(text)), derivedMetrics), "etcd_monitor_cluster_identity",
-		"etcd_monitor_cluster_leases", "etcd_monitor_cluster_availability_seconds_total")
+		"etcd_monitor_cluster_leases", "etcd_monitor_member_defrag_due", "etcd_monitor_cluster_availability_seconds_total")
 	for _, name := range metricsOfRules(t) {
 		if !slices.Contains(kept, name) {
 			t.Errorf("%s was not kept: run make faults-record", name)
