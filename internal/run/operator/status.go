@@ -126,7 +126,10 @@ func (t *target) addMembers(s *v1alpha1.EtcdClusterStatus, a *clusterReport) {
 		}
 		s.Members = append(s.Members, member)
 	}
-	if len(s.Members) > 0 {
+
+	// The exporter remembers members that it cannot reach, and 0/3 would report them as down.
+	isUnmeasured := s.Phase == v1alpha1.PhaseUnknown && healthyMembers == 0
+	if len(s.Members) > 0 && !isUnmeasured {
 		s.HealthyMembers = fmt.Sprintf("%d/%d", healthyMembers, len(s.Members))
 	}
 }

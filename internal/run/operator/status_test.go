@@ -43,6 +43,10 @@ func TestClusterStatusReflectsExporterReport(t *testing.T) {
 		{"degraded", named("x", nil, "a:1"), twoOfThree, nil, "Degraded", "2/3", "True", "False", "Valid", "EtcdMemberDown", "Member m3 does not answer.", "3.6.5"},
 		{"healthy", named("x", nil, "a:1"), `{"state": "healthy", "summary": "Fine."}`, nil, "Running", "", "True", "True", "Valid", "Running", "Fine.", ""},
 		{"not known", named("x", nil, "a:1"), `{"state": "unknown", "summary": "Why?", "reasons": [{}]}`, nil, "Unknown", "", "True", "Unknown", "Valid", "Unknown", "Why?", ""},
+		{
+			"members are only remembered", named("x", nil, "a:1"), `{"state": "unknown", "summary": "Why?", "members": [{"state": "unknown"}]}`, nil,
+			"Unknown", "", "True", "Unknown", "Valid", "Unknown", "Why?", "",
+		},
 		{"wrong", wrong, "", nil, "Unknown", "", "False", "Unknown", "Invalid", "NotMonitored", "endpoints: wrong", ""},
 		{"not loaded", named("x", nil, "a:1"), "", errNotLoaded, "Unknown", "", "False", "Unknown", "NotLoaded", "NotMonitored", errNotLoaded.Error(), ""},
 		{"silent", named("x", nil, "a:1"), "", errors.New("refused"), "Unknown", "", "Unknown", "Unknown", "NoResponse", "NoResponse", "etcd-monitor is not responding: refused", ""},
