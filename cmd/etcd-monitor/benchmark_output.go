@@ -144,7 +144,7 @@ func (f *benchmarkFlags) store(r printable) error {
 	if err := r.WriteJSON(&text); err != nil {
 		return outputError(err)
 	}
-	return outputError(os.WriteFile(f.output, text.Bytes(), 0o644))
+	return outputError(disk.Save(f.output, text.Bytes()))
 }
 
 func outputError(err error) error {

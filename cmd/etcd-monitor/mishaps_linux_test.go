@@ -84,7 +84,7 @@ var mishapRows = []mishapRow{
 
 	{
 		name: "benchmark write", args: "--ops=50 --rate=100 --connections=1 --output=report.json", writes: `^report\.json$`,
-		prepare: writeOldReport, halfway: benchmarkBegun, done: hasNewReport, intact: hasReportIfKilled,
+		prepare: writeOldReport, halfway: benchmarkBegun, done: hasNewReport, intact: hasReport,
 	},
 	{name: "serve", args: "--run-benchmark --config.file=monitor.yml", prepare: configureSlowBenchmark, halfway: benchmarkBegun},
 }

@@ -255,9 +255,6 @@ func benchmarkBegun(c *cell) bool {
 
 func hasReport(c *cell) bool { return json.Valid([]byte(c.read("report.json"))) }
 
-// hasReportIfKilled allows for a full disk, on which --output fails after it has emptied the file.
-func hasReportIfKilled(c *cell) bool { return !c.killed || hasReport(c) }
-
 func hasNewReport(c *cell) bool { return hasReport(c) && c.read("report.json") != earlierOutput }
 
 func configureSlowBenchmark(c *cell) {

@@ -38,7 +38,7 @@ func Replace(root *os.Root, files []File) error {
 	}()
 
 	for _, f := range files {
-		if err := f.writeDraft(root); err != nil {
+		if err := f.writeDraft(root, f.draft()); err != nil {
 			return f.failure(root, err)
 		}
 	}
@@ -55,17 +55,17 @@ func (f File) draft() string {
 	return filepath.Join(filepath.Dir(f.Path), "."+filepath.Base(f.Path)+".etcd-monitor.tmp")
 }
 
-func (f File) writeDraft(root *os.Root) (err error) {
+func (f File) writeDraft(root *os.Root, name string) (err error) {
 	// Whoever opens the draft before it has the old file's mode could go on reading it.
 	mode := fs.FileMode(0o644)
 	if old, err := root.Lstat(f.Path); f.Secret || (err == nil && old.Mode().IsRegular()) {
 		mode = 0o600
 	}
 
-	if err := root.Remove(f.draft()); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := root.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	draft, err := root.OpenFile(f.draft(), os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
+	draft, err := root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if err != nil {
 		return err
 	}

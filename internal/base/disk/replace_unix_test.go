@@ -94,12 +94,18 @@ func TestReplaceTakesOverOnlyFilesThatAllCanRead(t *testing.T) {
 	wantFiles(t, "file=new")
 }
 
-func TestReplaceWithoutRoomChangesNothing(t *testing.T) {
-	root := withOldFile(t)
+// limitFileSize stands in for a full disk.
+func limitFileSize(t *testing.T, bytes uint64) {
+	t.Helper()
 	var limit syscall.Rlimit
 	ok(t, syscall.Getrlimit(syscall.RLIMIT_FSIZE, &limit))
-	ok(t, syscall.Setrlimit(syscall.RLIMIT_FSIZE, &syscall.Rlimit{Cur: 1 << 20, Max: limit.Max}))
-	defer syscall.Setrlimit(syscall.RLIMIT_FSIZE, &limit)
+	ok(t, syscall.Setrlimit(syscall.RLIMIT_FSIZE, &syscall.Rlimit{Cur: bytes, Max: limit.Max}))
+	t.Cleanup(func() { ok(t, syscall.Setrlimit(syscall.RLIMIT_FSIZE, &limit)) })
+}
+
+func TestReplaceWithoutRoomChangesNothing(t *testing.T) {
+	root := withOldFile(t)
+	limitFileSize(t, 1<<20)
 
 	err := Replace(root, []File{{Path: "file", Text: []byte("new")}, {Path: "large", Text: make([]byte, 2<<20)}})
 	if err == nil || !strings.HasPrefix(err.Error(), "write large: ") {
