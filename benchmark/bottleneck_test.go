@@ -95,6 +95,10 @@ func TestBottleneckIsIdentifiedFromMetrics(t *testing.T) {
 			stalled(r)
 			r.SLOs = SLO{P99Seconds: 0.1}.evaluate(*r, SLO{})
 		}},
+		{name: "nothing explains a p99 beyond the default target", want: "unknown", says: "missed p99", change: func(_ *MemberReport, r *Report) {
+			stalled(r)
+			r.SLOs = SLO{}.evaluate(*r, HighThroughputSLO())
+		}},
 
 		{name: "distant peers", want: "network", change: func(m *MemberReport, r *Report) { m.PeerP25 = v(0.0512); take(r, 0.05) }},
 		{name: "slow setup of connections", want: "unknown", change: func(m *MemberReport, _ *Report) { m.PeerP99 = v(0.2048) }},

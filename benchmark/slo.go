@@ -178,10 +178,10 @@ func (r Report) Missed() bool {
 	return slices.ContainsFunc(r.SLOs, func(s SLOResult) bool { return s.Asked && !s.Met })
 }
 
-// missedP99 reports whether the p99 is known to have missed a requested target.
+// missedP99 reports whether the p99 is known to have missed a target, even one that is only shown for information.
 func (r Report) missedP99() bool {
 	return slices.ContainsFunc(r.SLOs, func(s SLOResult) bool {
-		return s.Name == "p99_latency" && s.Asked && !s.Met && !r.tooFewSamples(s)
+		return s.Name == "p99_latency" && !s.Met && !r.tooFewSamples(s)
 	})
 }
 
