@@ -206,7 +206,7 @@ func TestCtlInterruptReleasesLockAndExitsZero(t *testing.T) {
 	}
 }
 
-// etcdctl replaces ctl. Signals that were ignored at the start stay ignored, as with
+// etcdctl takes over ctl's process. Signals that were ignored at the start stay ignored, as with
 // nohup, and if ctl is killed, no child is left that could hold a lock.
 func TestCtlReplacesItsProcessWithEtcdctl(t *testing.T) {
 	suite.Integration(t)

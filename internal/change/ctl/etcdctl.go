@@ -10,7 +10,6 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 	"syscall"
@@ -38,8 +37,7 @@ const (
 )
 
 // RunAsEtcdctl runs etcdctl and exits if the program was started under the name etcdctl. Otherwise it returns
-// immediately. etcdctl needs its own process because it reads os.Args and exits on errors. The extra process
-// costs 50 ms per command.
+// immediately. etcdctl needs a process to itself, because it reads os.Args and exits on errors.
 func RunAsEtcdctl() {
 	if strings.TrimSuffix(filepath.Base(os.Args[0]), ".exe") != etcdctlName {
 		return
@@ -218,25 +216,38 @@ func outputsFor(args []string, stdout, stderr io.Writer) (out, errs io.Writer) {
 	return stdout, stderr
 }
 
-// etcdctl runs the embedded etcdctl and returns its exit code. If etcdctl uses this process's standard
-// streams, it replaces this process with exec, except on Windows. etcdctl then receives all signals directly,
-// and not even SIGKILL can leave behind a child that holds a lock.
+// becomeEtcdctl gives this process to etcdctl, with the given environment and arguments. That saves a second start of
+// the program, which takes longer than most commands do. It returns only if a signal has already cancelled ctx.
+func becomeEtcdctl(ctx context.Context, env, args []string) error {
+	signal.Reset() // From here on, a signal acts as it does on etcdctl.
+	if err := ctx.Err(); err != nil {
+		return cli.Interrupted(ctx, fmt.Errorf("start etcdctl: %w", err))
+	}
+
+	os.Clearenv()
+	for _, variable := range env {
+		name, value, _ := strings.Cut(variable, "=")
+		_ = os.Setenv(name, value) // This fails only for an entry without a name, which nothing could look up.
+	}
+
+	os.Args = args
+	RunAsEtcdctl()
+	return nil
+}
+
+// etcdctl runs the embedded etcdctl and returns its exit code. If etcdctl can use this process's standard streams
+// as they are, it runs in this process and ends it. Not even SIGKILL can then leave behind a child that holds a lock.
 func etcdctl(ctx context.Context, env, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
+	stdout, stderr = outputsFor(args, stdout, stderr)
+	args = append([]string{etcdctlName}, args...)
+	if stdin == os.Stdin && stdout == os.Stdout && stderr == os.Stderr {
+		return cli.Fail(stderr, becomeEtcdctl(ctx, env, args))
+	}
+
 	self, err := os.Executable()
 	if err != nil {
 		return cli.Fail(stderr, err)
 	}
-	stdout, stderr = outputsFor(args, stdout, stderr)
-	args = append([]string{etcdctlName}, args...)
-	if runtime.GOOS != "windows" && stdin == os.Stdin && stdout == os.Stdout && stderr == os.Stderr {
-		signal.Reset() // Restore default signal handling, so that a signal just before exec is not lost.
-		err = ctx.Err()
-		if err == nil {
-			err = syscall.Exec(self, args, env)
-		}
-		return cli.Fail(stderr, cli.Interrupted(ctx, fmt.Errorf("start etcdctl: %w", err)))
-	}
-
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	out, checked := stdout.(*cli.Output)
