@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"os"
-	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
@@ -11,11 +10,13 @@ import (
 	"github.com/olekukonko/tablewriter/pkg/twwidth"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/background"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/startup/firstgc"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/startup/memprofile"
 )
 
 const (
 	// These are the two GOGC values that tuneRuntime switches between.
-	defaultGCPercent, lowGCPercent = 100, 40
+	defaultGCPercent, lowGCPercent = 100, 30
 	// smallHeapBytes is the largest live heap, in bytes, for which frequent garbage collection is still cheap.
 	smallHeapBytes = 8 << 20
 	// maxIdleAllocation is how many bytes the exporter may allocate per heapInterval and still count as idle. It
@@ -34,9 +35,13 @@ var ownsProcess bool
 func reduceMemoryUse(ctx context.Context, servesProfiles bool) {
 	// Free the cache that the table library allocates at startup. Only the ctl command uses that library.
 	twwidth.SetCacheCapacity(0)
-	if !servesProfiles {
-		runtime.MemProfileRate = 0
+	if servesProfiles {
+		memprofile.Enable()
 	}
+
+	// The limit comes first, because a collection starts a worker for each processor.
+	background.LimitProcessors(true)
+	firstgc.Run()
 
 	go tuneRuntime(ctx, readHeap, debug.SetGCPercent, background.LimitProcessors)
 }

@@ -15,10 +15,10 @@ func TestGCPercentAdaptsToHeapUsage(t *testing.T) {
 		spell       heapUsage // the live heap and the allocations per interval, in the second of three minutes
 		want        []int
 	}{
-		"three members":  {spell: heapUsage{live: small, allocated: quiet}, want: []int{40}},
-		"unit and chart": {limit: "230MiB", spell: heapUsage{live: small, allocated: quiet}, want: []int{40}},
-		"a fleet":        {spell: heapUsage{live: large, allocated: quiet}, want: []int{40, 100, 40}},
-		"a benchmark":    {spell: heapUsage{live: small, allocated: busy}, want: []int{40, 100, 40}},
+		"three members":  {spell: heapUsage{live: small, allocated: quiet}, want: []int{30}},
+		"unit and chart": {limit: "230MiB", spell: heapUsage{live: small, allocated: quiet}, want: []int{30}},
+		"a fleet":        {spell: heapUsage{live: large, allocated: quiet}, want: []int{30, 100, 30}},
+		"a benchmark":    {spell: heapUsage{live: small, allocated: busy}, want: []int{30, 100, 30}},
 		"GOGC wins":      {gogc: "100", spell: heapUsage{live: large, allocated: busy}},
 	} {
 		t.Setenv("GOGC", tc.gogc)
