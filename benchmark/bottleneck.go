@@ -162,12 +162,11 @@ func explainNoBottleneck(r Report) Bottleneck {
 			unchecked = append(unchecked, "the metrics of "+m.Member+" lack the durations of its disk syncs")
 		}
 	}
-	anyMetrics := slices.ContainsFunc(r.Server.Members, func(m MemberReport) bool { return m.CPUCores != nil })
 	keptUp := r.keptUp() && r.Operations.ErrorRate() == 0
 
 	b := Bottleneck{What: "unknown"}
 	switch {
-	case !anyMetrics:
+	case !r.knowsMembersCPU():
 		b.Evidence = []string{"no member's metrics could be read both before and after the run"}
 	case r.Operations.Failed > 0:
 		b.Evidence = append([]string{"the resource behind that is unknown"}, unchecked...)

@@ -20,7 +20,9 @@ type Comparison struct {
 	Figures    []FigureChange
 	Difference []string // lists the settings that differ, which may explain the changes
 
+	allowed  float64  // the tolerated regression, as a fraction
 	baseline []string // the names of the earlier runs that were used
+	inTurn   bool     // whether each run of the baseline was paired with a new run
 	// environment lists conditions, such as the etcd version, that differ between the runs or are
 	// unknown.
 	environment []string
@@ -29,7 +31,12 @@ type Comparison struct {
 	aborted bool
 	// unreliable is true if a run that was used is incomplete or had many errors.
 	unreliable bool
+	// busierHost is set if other programs loaded the host much more than in the baseline. It says how much.
+	busierHost string
 }
+
+// pair is a run of the baseline and the new run that is compared with it.
+type pair struct{ before, after Result }
 
 // FigureChange describes how one figure, such as the throughput, changed against the baseline. Values
 // that are unknown or do not apply are NaN.
@@ -64,14 +71,13 @@ const maxComparableErrorRate = 0.01
 // the tolerated regression, as a fraction such as 0.05. A figure counts as worse only if it exceeds that tolerance
 // even after allowing for noise, within the earlier runs and between them.
 func Compare(baseline []Result, after Result, allowed float64) (Comparison, error) {
-	var c Comparison
+	c := Comparison{allowed: allowed}
 	for _, before := range baseline {
-		if before.Type != after.Type {
-			return c, fmt.Errorf("%s: a %s benchmark cannot be compared with a %s benchmark", before.Name, before.Type, after.Type)
+		differences, err := differencesBetween(before, after)
+		if err != nil {
+			return c, err
 		}
-		for _, d := range settingsDiff(before.Report, after.Report) {
-			c.Difference = append(c.Difference, d+" ("+before.Name+", then "+after.Name+")")
-		}
+		c.Difference = append(c.Difference, differences...)
 	}
 
 	baseline, c.warnings = usableRuns(baseline, after)
@@ -103,6 +109,8 @@ func Compare(baseline []Result, after Result, allowed float64) (Comparison, erro
 		c.Figures = append(c.Figures, combineChanges(lists.Map(changes, func(pair []FigureChange) FigureChange { return pair[i] })))
 	}
 
+	c.excuseByLoad(lists.Map(baseline, func(before Result) pair { return pair{before: before, after: after} }))
+
 	// A run with problems is used only if it is the whole baseline.
 	first := baseline[0].Report
 	c.warnings = append(c.warnings, runWarnings(after)...)
@@ -116,8 +124,7 @@ func Compare(baseline []Result, after Result, allowed float64) (Comparison, erro
 // Only the first run's noise can excuse a loss, because a regression's own variance must not. At full speed, slowing
 // part of a run can even improve the overall p99, so the time slices are tested. The excusable loss is limited: on a
 // shared machine, noise could excuse a fifth of the throughput or a doubled p99. In return, many comparisons of
-// identical runs are inconclusive, and they fail if the machine is busy during only the second run or slows down that
-// much.
+// identical runs are inconclusive, and they fail if the machine slows down that much without a visible rise of its load.
 func comparePair(before, after Report, allowed float64, runNoise map[string]float64) []FigureChange {
 	stalls, stalled := compareStalls(before, after, allowed)
 	p := runPair{
@@ -147,8 +154,9 @@ func (c Comparison) Regressed() bool {
 
 // Inconclusive reports whether the runs neither show a regression nor rule one out.
 func (c Comparison) Inconclusive() bool {
-	undecided := c.unreliable || slices.ContainsFunc(c.Figures, func(f FigureChange) bool { return f.undecided })
-	return undecided && !c.Regressed()
+	disturbed := c.unreliable || c.busierHost != ""
+	undecided := slices.ContainsFunc(c.Figures, func(f FigureChange) bool { return f.undecided })
+	return (disturbed || undecided) && !c.Regressed()
 }
 
 // correctedThroughput allows for stored reports in which a paced run exceeds its own rate.
@@ -178,8 +186,11 @@ func newFigureChange(name string, before, after *float64) FigureChange {
 	return f
 }
 
+// errorsFigure is the name of the error rate among the figures.
+const errorsFigure = "errors"
+
 func compareErrors(before, after Report, allowed float64) FigureChange {
-	f := newFigureChange("errors", new(before.failureRate()), new(after.failureRate()))
+	f := newFigureChange(errorsFigure, new(before.failureRate()), new(after.failureRate()))
 	newlyFailing := f.After > after.MaxErrors && f.After > 2*f.Before
 	f.Worse = newlyFailing || f.After > f.Before+allowed
 

@@ -134,13 +134,14 @@ func TestCompareWithSeveralRuns(t *testing.T) {
 	}
 }
 
-func TestOnlyTwoNamedScenariosDiffer(t *testing.T) {
-	for earlier, differences := range map[string]int{"": 0, "large": 0, "small": 1} {
-		runs := slowerBy(1, 1.01)
-		runs[0].Scenario, runs[1].Scenario = earlier, "large"
-		if c, text := compareWithBaseline(t, runs[:1], runs[1]); len(c.Difference) != differences {
-			t.Errorf("against %q:\n%s", earlier, text)
-		}
+func TestNamesAreNoSettings(t *testing.T) {
+	runs := slowerBy(1, 1.01)
+	runs[0].Identity = Identity{Scenario: "before", Labels: map[string]string{"commit": "a"}}
+	runs[1].Identity = Identity{Scenario: "after", Labels: map[string]string{"commit": "b"}}
+	runs[0].Cluster, runs[1].Cluster = "stock", "tuned"
+
+	if c, text := mustCompare(t, runs[0], runs[1]); len(c.Difference) > 0 {
+		t.Errorf("the command would refuse the runs:\n%s", text)
 	}
 }
 

@@ -9,17 +9,26 @@ import (
 	"strings"
 
 	"github.com/etcd-monitor/etcd-monitor/internal/base/display"
+	"github.com/etcd-monitor/etcd-monitor/internal/base/lists"
 	"github.com/etcd-monitor/etcd-monitor/internal/collect/etcd"
 )
+
+// differencesBetween lists the settings in which two results differ, with the names of the results. It returns an
+// error if they have different workloads.
+func differencesBetween(before, after Result) ([]string, error) {
+	if before.Type != after.Type {
+		return nil, fmt.Errorf("%s: a %s benchmark cannot be compared with a %s benchmark", before.Name, before.Type, after.Type)
+	}
+
+	names := " (" + before.Name + ", then " + after.Name + ")"
+	return lists.Map(settingsDiff(before.Report, after.Report), func(d string) string { return d + names }), nil
+}
 
 // settingsDiff lists the settings in which two runs differ.
 func settingsDiff(a, b Report) []string {
 	var out []string
 	x, y := a.Settings.byName(), b.Settings.byName()
 	x["engine"], y["engine"] = a.Engine, b.Engine
-	if a.Scenario != "" && b.Scenario != "" { // Naming a load keeps its baseline.
-		x["scenario"], y["scenario"] = a.Scenario, b.Scenario
-	}
 	all := maps.Clone(x)
 	maps.Copy(all, y)
 

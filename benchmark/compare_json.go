@@ -15,6 +15,7 @@ const ComparisonSchema = "etcd-monitor.benchmark-comparison/1"
 type ComparisonJSON struct {
 	Schema      string       `json:"schema"`
 	Verdict     string       `json:"verdict"`
+	Allowed     float64      `json:"allowed"`
 	Baseline    []string     `json:"baseline"`
 	Figures     []figureJSON `json:"figures"`
 	Differences []string     `json:"differences"`
@@ -33,13 +34,18 @@ type figureJSON struct {
 
 // WriteJSON prints a comparison as JSON.
 func (c Comparison) WriteJSON(to io.Writer) error {
+	warnings := append([]string{}, c.warnings...)
+	if c.busierHost != "" {
+		warnings = append(warnings, c.busierHost)
+	}
+
 	e := json.NewEncoder(to)
 	e.SetIndent("", "  ")
 	return e.Encode(ComparisonJSON{
-		Schema: ComparisonSchema, Verdict: verdictName(c.Regressed(), c.Inconclusive()),
+		Schema: ComparisonSchema, Verdict: verdictName(c.Regressed(), c.Inconclusive()), Allowed: c.allowed,
 		Baseline: c.baseline, Figures: lists.Map(c.Figures, FigureChange.toJSON),
 		Differences: append(append([]string{}, c.Difference...), c.environment...),
-		Warnings:    append([]string{}, c.warnings...),
+		Warnings:    warnings,
 	})
 }
 

@@ -96,17 +96,24 @@ func (p runPair) judge(figure figureSpec, before, after *float64) FigureChange {
 
 	low, high := p.addedCost(figure, a, b, figure.cost(1+f.Change))
 	f.Low, f.High = math.Expm1(low), math.Expm1(high)
-	loss, best, worst := f.Change, f.Low, f.High
 	if figure.higherIsBetter {
 		f.Low, f.High = math.Expm1(-high), math.Expm1(-low)
-		loss, best, worst = -f.Change, -f.High, -f.Low
+	}
+	return figure.decide(f, p.allowed)
+}
+
+// decide returns the change with the verdict that follows from its size and its range.
+func (f figureSpec) decide(change FigureChange, allowed float64) FigureChange {
+	loss, best, worst := change.Change, change.Low, change.High
+	if f.higherIsBetter {
+		loss, best, worst = -change.Change, -change.High, -change.Low
 	}
 
 	// All comparisons with NaN are false, so an unknown figure is never acceptable.
-	acceptable := loss <= p.allowed && worst <= p.allowed+figure.resolution
-	f.judged, f.Worse = true, best > p.allowed
-	f.undecided = !acceptable && !f.Worse
-	return f
+	acceptable := loss <= allowed && worst <= allowed+f.resolution
+	change.judged, change.Worse = true, best > allowed
+	change.undecided = !acceptable && !change.Worse
+	return change
 }
 
 // addedCost returns a low and a high estimate of how much worse the second run is, on the
@@ -196,20 +203,6 @@ func (p runPair) slowPeriodCost(figure figureSpec) float64 {
 		}
 	}
 	return math.Inf(-1)
-}
-
-// contention returns the fraction of the host's CPU that other programs used, or 0 if the host was
-// not saturated. The results can be distorted by roughly that fraction.
-func (r Report) contention() float64 {
-	c := r.Server.Client
-	if valueOrZero(c.HostBusy) <= hostBusyThreshold || c.Cores == 0 {
-		return 0
-	}
-	benchmarkCores := r.clientCores()
-	if c.SameHost {
-		benchmarkCores += r.memberCores()
-	}
-	return max(0, *c.HostBusy-benchmarkCores/float64(c.Cores))
 }
 
 // sliceValues applies valueAt to each time slice and returns the positive results. This skips slices

@@ -158,7 +158,7 @@ func TestCompareDetectsSteadyThroughputLoss(t *testing.T) {
 		"beyond a strict limit":   {loss: 0.03, allowed: 0.01, worse: true},
 		"host busy in both runs":  {loss: 0.4, allowed: 0.05, busyBefore: 0.95, busyAfter: 0.95, worse: true},
 		"host busy in the first":  {loss: 0.4, allowed: 0.05, busyBefore: 0.95, worse: true},
-		"host busy in the second": {loss: 0.4, allowed: 0.05, busyAfter: 0.95, worse: true},
+		"host busy in the second": {loss: 0.4, allowed: 0.05, busyAfter: 0.95},
 	} {
 		before, after := steadyReport(), steadyReport()
 		before.Server.Client.HostBusy = &test.busyBefore

@@ -29,7 +29,12 @@ func (c Comparison) WriteText(w io.Writer) error {
 		}
 		rows = append(rows, []string{f.Name, before, after, formatChange(f.Change), f.interval(), f.verdict()})
 	}
-	t.line("baseline: %s", strings.Join(c.baseline, ", "))
+	if c.inTurn {
+		t.line("baseline: %d runs, each paired with a new one; a change is the median of the pairs' changes", len(c.baseline))
+	} else {
+		t.line("baseline: %s", strings.Join(c.baseline, ", "))
+	}
+	t.line("allowed regression: %s %%", formatSetting(100*c.allowed))
 	t.table("figure\tbefore\tafter\tchange\trange with noise\t", rows)
 
 	t.line("")
@@ -43,8 +48,12 @@ func (c Comparison) result() string {
 		return "WORSE: the new run was aborted"
 	case c.Regressed():
 		return "WORSE"
+	case c.busierHost != "":
+		return "too noisy to tell: " + c.busierHost
 	case c.unreliable:
 		return "too noisy to tell: a run is incomplete or had many errors; repeat it"
+	case c.Inconclusive() && c.inTurn:
+		return c.describeUndecided() + ": measure more pairs, or use a quieter host"
 	case c.Inconclusive():
 		return c.describeUndecided() + ": repeat the runs with a longer --duration, on an idle host"
 	}

@@ -16,7 +16,7 @@ type slicedRun struct {
 	fullPace bool    // slower slices have fewer operations
 	slowdown []float64
 	failing  []float64 // the share of operations
-	hostBusy float64
+	hostBusy float64   // all of it is etcd's
 }
 
 func (s slicedRun) withNoise(rng *rand.Rand, count int, noise float64) slicedRun {
@@ -27,7 +27,7 @@ func (s slicedRun) withNoise(rng *rand.Rand, count int, noise float64) slicedRun
 	return s
 }
 
-// worsen slows some part of the run, or makes operations fail there. Other programs may be the reason.
+// worsen slows some part of the run, or makes operations fail there. The host may get busier with it.
 func (s *slicedRun) worsen(rng *rand.Rand) {
 	length := 1 + rng.IntN(1+rng.IntN(len(s.slowdown)))
 	from := rng.IntN(len(s.slowdown) - length + 1)
@@ -67,7 +67,8 @@ func (s slicedRun) point(i int) Point {
 
 func (s slicedRun) report() Report {
 	r := Report{Type: Write, Duration: s.width * float64(len(s.slowdown)), MaxErrors: 0.01}
-	r.Server.Client = ClientReport{Cores: 2, HostBusy: &s.hostBusy}
+	r.Server.Client = ClientReport{Cores: 2, HostBusy: &s.hostBusy, SameHost: true}
+	r.Server.Members = []MemberReport{{CPUCores: new(2 * s.hostBusy)}}
 	for i := range s.slowdown {
 		p := s.point(i)
 		r.Series = append(r.Series, p)

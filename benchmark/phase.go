@@ -95,9 +95,9 @@ func (p *phase) closeIfDone() {
 type phaseResult struct {
 	startTime time.Time
 	duration  time.Duration
-	cpu       time.Duration // CPU time used by this process, or 0 if unknown
-	hostBusy  *float64      // fraction of this host's CPU in use
-	started   int64         // number of operations started
+	cpu       cpuUsage
+	runnable  *float64 // the mean of this host's run queue, or nil if unknown
+	started   int64    // number of operations started
 	ended     int64
 	neverSent int64 // operations that were due but not sent before the phase ended
 
@@ -153,7 +153,7 @@ func (d *driver) runPhase(p *phase, limit time.Duration) (phaseResult, error) {
 
 	err = d.await(p, limit)
 	result := phaseResult{startTime: p.start, duration: time.Since(p.start)}
-	result.cpu, result.hostBusy = cpu.read()
+	result.cpu = cpu.read()
 
 	p.stop()
 	starting.Wait()
@@ -161,7 +161,7 @@ func (d *driver) runPhase(p *phase, limit time.Duration) (phaseResult, error) {
 	collecting.Wait()
 
 	result.started, result.ended = p.started(), p.ended.Load()
-	result.points, result.tenths = s.points, s.tenths
+	result.points, result.tenths, result.runnable = s.points, s.tenths, s.runnable
 	result.recorders = d.allRecorders()
 	return result, err
 }

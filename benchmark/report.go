@@ -313,7 +313,11 @@ type ClientReport struct {
 	Cores      int      `json:"cores"` // this process's GOMAXPROCS: a container's limit may be lower
 	// HostBusy is the fraction of this host's CPU in use, by any process.
 	HostBusy *float64 `json:"host_busy_ratio"`
-	SameHost bool     `json:"same_host"`
+	// HostCores is the number of cores to which HostBusy refers. It is 0 if unknown, as in older reports.
+	HostCores int `json:"host_cores,omitempty"`
+	// HostRunnable is the mean number of this host's threads that ran or waited for a core. It is nil if unknown.
+	HostRunnable *float64 `json:"host_runnable_threads,omitempty"`
+	SameHost     bool     `json:"same_host"`
 	// Login is true if the client authenticated with a password or a token. It is nil if a stored report
 	// does not say.
 	Login *bool `json:"login,omitempty"`

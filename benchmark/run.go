@@ -186,14 +186,17 @@ func (r *run) measure() (Report, error) {
 func (r *run) serverReport(members []MemberReport, result phaseResult) ServerReport {
 	s := ServerReport{
 		Members: members, LeaderChanges: r.observer.leaderChanges() - r.reportedLeaderChanges,
-		Client: ClientReport{Cores: runtime.GOMAXPROCS(0), HostBusy: result.hostBusy, Login: new(r.c.Cluster.Auth.Enabled())},
+		Client: ClientReport{
+			Cores: runtime.GOMAXPROCS(0), Login: new(r.c.Cluster.Auth.Enabled()),
+			HostBusy: result.cpu.hostBusy, HostCores: result.cpu.hostCores, HostRunnable: result.runnable,
+		},
 	}
 	r.reportedLeaderChanges += s.LeaderChanges
 	s.Reconnects, s.Moves = int(r.lostConns.Swap(0)), int(r.movedConns.Swap(0))
 
 	s.Client.SameHost = len(result.recorders) > 0 && !slices.ContainsFunc(result.recorders, (*recorder).isRemote)
-	if result.cpu > 0 && result.ended > 0 {
-		used := result.cpu.Seconds()
+	if result.cpu.process > 0 && result.ended > 0 {
+		used := result.cpu.process.Seconds()
 		s.Client.CPUSeconds, s.Client.CPUPerOp = &used, new(used/float64(result.ended))
 	}
 	return s

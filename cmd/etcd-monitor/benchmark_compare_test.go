@@ -36,16 +36,68 @@ func TestBenchmarkCompareChecksEveryFileInBothFormats(t *testing.T) {
 		{[]string{one, unpaced, two}, cli.ExitFailed, "(" + unpaced + ", then " + two + ")"},
 		{[]string{one, disk, two}, cli.ExitFailed, "disk.json: unsupported report"},
 		{[]string{one, "absent.json", two}, cli.ExitFailed, "absent.json"},
+		{[]string{runs + "idle-paced", two}, cli.ExitUsage, "either files, or exactly two directories"},
+		{[]string{runs + "idle-paced", "absent"}, cli.ExitFailed, "absent"},
+		{[]string{runs + "idle-paced", runs}, cli.ExitFailed, "there are 6 and 0 results"},
+		{[]string{runs + "idle-paced", runs + "busy-paced"}, cli.ExitFailed, "not measured in turn"},
 	} {
 		for _, format := range []string{"text", "json"} {
 			code, out, errs := commandLine(t.Context(), "benchmark compare --format="+format, test.files...)
 			if code != test.code || !strings.Contains(out+errs, test.want) || strings.Contains(errs, "no effect") {
 				t.Errorf("%v as %s: exit %d, want %d with %q:\n%s%s", test.files, format, code, test.code, test.want, out, errs)
 			}
-			if format == "json" && code != cli.ExitFailed && !json.Valid([]byte(out)) {
+			hasVerdict := code == cli.ExitOK || code == exitSLOMissed
+			if format == "json" && hasVerdict && !json.Valid([]byte(out)) {
 				t.Errorf("%v: no JSON:\n%s", test.files, out)
 			}
 		}
+	}
+}
+
+func TestBenchmarkCompareShowsTheLimitThatItApplies(t *testing.T) {
+	const runs = repo + "/benchmark/testdata/runs/tuning/idle-unpaced/"
+	for flags, want := range map[string]struct {
+		code int
+		text string
+	}{
+		"":                             {exitSLOMissed, "allowed regression: 5 %"},
+		"--allowed=7%":                 {exitSLOMissed, "allowed regression: 7 %"},
+		"--allowed=0.07 --format=json": {exitSLOMissed, `"allowed": 0.07,`},
+		"--allowed=900%":               {cli.ExitOK, "allowed regression: 900 %"},
+	} {
+		code, out, errs := commandLine(t.Context(), "benchmark compare "+flags, runs+"unchanged-1.json", runs+"slow-tail.json")
+		if code != want.code || !strings.Contains(out, want.text) {
+			t.Errorf("%q: exit %d, want %+v:\n%s%s", flags, code, want, out, errs)
+		}
+	}
+}
+
+// scriptOfManual returns the example in docs/benchmarking.md that contains the given text.
+func scriptOfManual(t *testing.T, containing string) string {
+	blocks := readManualPage(t, repo+"/docs/benchmarking.md").blocks
+	return blocks[slices.IndexFunc(blocks, func(b block) bool { return strings.Contains(b.text, containing) })].text
+}
+
+// TestBenchmarkGateInTurnFailsOnSlowerCluster runs the script as printed. The delay dwarfs the machine's own.
+func TestBenchmarkGateInTurnFailsOnSlowerCluster(t *testing.T) {
+	suite.Integration(t)
+	fast := etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"})
+	slow := etcdtest.New(t, etcdtest.Options{Members: 1, ClientProxied: true, LogLevel: "error"})
+	etcdtest.OK(t, slow.DelayClient(0, 10*time.Millisecond))
+	d := newSandbox(t, fast)
+
+	cmd := exec.CommandContext(t.Context(), "sh", "-c", scriptOfManual(t, "compare old new"))
+	cmd.Dir, cmd.Env = d.dir, append(d.env, "OLD="+fast.Endpoints()[0], "NEW="+slow.Endpoints()[0])
+	out, err := cmd.CombinedOutput()
+	if cmd.ProcessState.ExitCode() != exitSLOMissed {
+		t.Fatalf("%v, want exit code %d:\n%s", err, exitSLOMissed, out)
+	}
+
+	// A file manager's hidden files and a user's notes are no results.
+	write(t, d.dir+"/old/._1.json", "")
+	write(t, d.dir+"/old/notes.txt", "")
+	if code, out, errs := commandLine(t.Context(), "benchmark compare", d.dir+"/new", d.dir+"/old"); code != cli.ExitOK {
+		t.Errorf("the faster cluster gets exit code %d:\n%s%s", code, out, errs)
 	}
 }
 
@@ -54,8 +106,7 @@ func TestBenchmarkGateOfManualFailsOnSlowerCluster(t *testing.T) {
 	suite.Integration(t)
 	e := etcdtest.New(t, etcdtest.Options{Members: 1, ClientProxied: true, LogLevel: "error"})
 	d := newSandbox(t, e)
-	blocks := readManualPage(t, repo+"/docs/benchmarking.md").blocks
-	script := blocks[slices.IndexFunc(blocks, func(b block) bool { return strings.Contains(b.text, "compare baseline/") })].text
+	script := scriptOfManual(t, "compare baseline/")
 
 	gate := func(branch string, delay time.Duration, wantCode int) (kept []string) {
 		t.Helper()

@@ -63,8 +63,8 @@ func addOverrides(cmd *kingpin.CmdClause) []*override {
 			parseString, func(c *config, s string) { c.Distribution = s }),
 		addOverride(cmd, "key-prefix", "Key prefix. Each run adds a unique part to it. Default: /benchmark-test.",
 			parseString, func(c *config, s string) { c.KeyPrefix = s }),
-		addOverride(cmd, "read-ratio", "Fraction of reads in a mixed benchmark. Default: 0.7.",
-			cli.Number, func(c *config, v float64) { c.ReadRatio = v }),
+		addOverride(cmd, "read-ratio", "Share of reads in a mixed benchmark, such as 0.7 or 70%. Default: 70%.",
+			parseShare, func(c *config, v float64) { c.ReadRatio = v }),
 		addOverride(cmd, "serializable", "Use serializable instead of linearizable reads. "+
 			"A member answers serializable reads without consulting the others.",
 			cli.Bool, func(c *config, on bool) { c.Serializable = on }),
@@ -86,13 +86,13 @@ func addOverrides(cmd *kingpin.CmdClause) []*override {
 		addOverride(cmd, "cleanup", "Delete the benchmark's keys afterwards. Default: on.", cli.Bool, func(c *config, on bool) { c.Keep = !on }),
 		addOverride(cmd, "cleanup-timeout", "Timeout for the cleanup. After an interrupt, a tenth of this time is allowed. Default: 1m.",
 			cli.Duration(0), func(c *config, d time.Duration) { c.CleanupTimeout = d }),
-		addOverride(cmd, "fuse-quota-share", "Stop before a database exceeds this fraction of its space quota; 0 for no limit. "+
-			"Default: 0.8, but at most half of the free quota if the cluster may hold other keys.",
-			cli.Number, func(c *config, v float64) { c.Fuse.QuotaShare, c.Fuse.Guest = v, false }),
+		addOverride(cmd, "fuse-quota-share", "Stop before a database exceeds this share of its space quota; 0 for no limit. "+
+			"Default: 80%, but at most half of the free quota if the cluster may hold other keys.",
+			parseShare, func(c *config, v float64) { c.Fuse.QuotaShare, c.Fuse.Guest = v, false }),
 		addOverride(cmd, "fuse-alarm", "Stop if an etcd alarm becomes active. Default: on.", cli.Bool, func(c *config, on bool) { c.Fuse.Alarm = on }),
 		addOverride(cmd, "fuse-leader-change", "Stop if the leader changes.", cli.Bool, func(c *config, on bool) { c.Fuse.LeaderChange = on }),
-		addOverride(cmd, "max-error-rate", "Maximum fraction of failed operations. If exceeded, the exit code is 4. Default: 0.01.",
-			cli.Number, func(c *config, v float64) { c.MaxErrorRate = v }),
+		addOverride(cmd, "max-error-rate", "Maximum share of failed operations. If exceeded, the exit code is 4. Default: 1%.",
+			parseShare, func(c *config, v float64) { c.MaxErrorRate = v }),
 		addOverride(cmd, "slo-profile", "Predefined SLOs: none or high-throughput (40000 reads/s, "+
 			"20000 writes/s and a p99 latency of 100 ms). Default: none.",
 			parseSLOProfile, func(c *config, slo benchmark.SLO) { c.SLO = slo }),
@@ -100,8 +100,8 @@ func addOverrides(cmd *kingpin.CmdClause) []*override {
 		addOverride(cmd, "slo-write-throughput", "Minimum writes per second.", cli.Number, func(c *config, v float64) { c.SLO.WriteThroughput = v }),
 		addOverride(cmd, "slo-p99-ms", "Maximum 99th percentile latency in milliseconds.",
 			cli.Number, func(c *config, v float64) { c.SLO.P99Seconds = v / 1000 }),
-		addOverride(cmd, "slo-error-rate", "Maximum fraction of failed operations.",
-			cli.Number, func(c *config, v float64) { c.SLO.ErrorRate, c.SLO.AskErrorRate = v, true }),
+		addOverride(cmd, "slo-error-rate", "Maximum share of failed operations, such as 0.01 or 1%.",
+			parseShare, func(c *config, v float64) { c.SLO.ErrorRate, c.SLO.AskErrorRate = v, true }),
 	}
 }
 
@@ -189,6 +189,33 @@ func parseCount(s string) (int64, error) {
 		return 0, fmt.Errorf("%d is not between 0 and 10^12", n)
 	}
 	return n, nil
+}
+
+// parseFraction parses "5%" or "0.05". It refuses a bare number above 1, because its author probably meant percent.
+func parseFraction(s string) (float64, error) {
+	number, isPercent := strings.CutSuffix(s, "%")
+	if isPercent {
+		// A division by 100 would round, and make 33.3% another setting than 0.333.
+		number = strings.TrimSpace(number) + "e-2"
+	}
+
+	v, err := cli.Number(number)
+	if err != nil {
+		return 0, fmt.Errorf("%q is not a fraction such as 5%% or 0.05", s)
+	}
+	if v > 1 && !isPercent {
+		return 0, fmt.Errorf("%s would mean %.15g%%: write %s%% or %.15g", s, 100*v, s, v/100)
+	}
+	return v, nil
+}
+
+// parseShare parses a fraction that cannot exceed the whole.
+func parseShare(s string) (float64, error) {
+	v, err := parseFraction(s)
+	if err == nil && v > 1 {
+		return 0, fmt.Errorf("%s is more than 100%%", s)
+	}
+	return v, err
 }
 
 // parseString accepts any string. benchmark.Config.Validate checks the value later.

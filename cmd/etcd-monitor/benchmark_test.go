@@ -46,7 +46,12 @@ func TestBenchmarkRejectsInvalidArguments(t *testing.T) {
 		"benchmark write --ops=none":                         `--ops: "none" is not an integer`,
 		"benchmark write --ops=-1":                           "--ops: -1 is not between",
 		"benchmark write --ops=5 --duration=5s --rate=x":     "--rate",
-		"benchmark mixed --read-ratio=1.5":                   "read ratio: 1.5 is not between 0 and 1",
+		"benchmark mixed --read-ratio=1.5":                   "--read-ratio: 1.5 would mean 150%: write 1.5% or 0.015",
+		"benchmark mixed --read-ratio=101%":                  "--read-ratio: 101% is more than 100%",
+		"benchmark write --fuse-quota-share=80":              "--fuse-quota-share: 80 would mean 8000%: write 80% or 0.8",
+		"benchmark write --max-error-rate=2":                 "--max-error-rate: 2 would mean 200%: write 2% or 0.02",
+		"benchmark write --slo-error-rate=7":                 "--slo-error-rate: 7 would mean 700%: write 7% or 0.07",
+		"benchmark compare a b --allowed=5":                  "--allowed: 5 would mean 500%: write 5% or 0.05",
 		"benchmark write --key-size=8":                       "key size: 8 is not between",
 		"benchmark write --key-prefix=/registry":             "overlaps with",
 		"benchmark write --keys=normal":                      `"normal" is not one of sequential, uniform, zipf`,
@@ -57,7 +62,7 @@ func TestBenchmarkRejectsInvalidArguments(t *testing.T) {
 		"benchmark write --find-from=abc":                    `--find-from: "abc" is not a number`,
 		"benchmark write --find-most=-1":                     "--find-most: -1 is not between",
 		"benchmark write --find-step=10":                     `--find-step: "10" has no unit (write 10s)`,
-		"benchmark compare a b --allowed=abc":                `--allowed: "abc" is not a number`,
+		"benchmark compare a b --allowed=abc":                `--allowed: "abc" is not a fraction such as 5% or 0.05`,
 		"benchmark write --pushgateway.expected-interval=5x": `--pushgateway.expected-interval: "5x" is not a duration`,
 		"benchmark write --pushgateway.delete":               "--pushgateway.delete needs a Pushgateway",
 		"benchmark write --push-required":                    "--push-required needs a Pushgateway",
@@ -73,6 +78,21 @@ func TestBenchmarkRejectsInvalidArguments(t *testing.T) {
 		code, _, errs := commandLine(t.Context(), line)
 		if code != cli.ExitUsage || !strings.Contains(errs, want) {
 			t.Errorf("%s: exit %d without %q:\n%s", line, code, want, errs)
+		}
+	}
+}
+
+func TestBothSpellingsOfAFractionAreEqual(t *testing.T) {
+	for text, want := range map[string]float64{
+		"5%": 0.05, "5 %": 0.05, "0.05": 0.05, "33.3%": 0.333, "0.7%": 0.007, "0%": 0, "1": 1, "150%": 1.5,
+	} {
+		if got, err := parseFraction(text); got != want || err != nil {
+			t.Errorf("%s is %v: %v", text, got, err)
+		}
+	}
+	for _, text := range []string{"", "%", "5%%", "-5%", "0,05", "5,5%", "NaN", "Inf%", "1.01"} {
+		if got, err := parseFraction(text); err == nil {
+			t.Errorf("%q is taken for %v", text, got)
 		}
 	}
 }
