@@ -35,17 +35,24 @@ func otherLoad(before, after Report) (l loadChange, known bool) {
 	if !before.knowsHost() || !after.knowsHost() {
 		return loadChange{}, false
 	}
+
+	// An older report lacks the size of the host. If the benchmark had as many cores, the host is presumably the same.
+	if old, now := &before.Server.Client, after.Server.Client; old.HostCores == 0 && old.Cores == now.Cores {
+		old.HostCores = now.HostCores
+	}
 	l = loadChange{before: before.otherShare(), after: after.otherShare()}
 
 	// A member with another address may still run on this host, for example in a container.
+	membersRise := max(0, after.memberCores()-before.memberCores()) / after.hostCores()
 	if !after.Server.Client.SameHost {
-		l.after -= max(0, after.memberCores()-before.memberCores()) / after.hostCores()
+		l.after -= membersRise
 	}
 
-	// A share cannot exceed the whole host, and it also grows if etcd leaves more to programs that were waiting.
-	// The run queue shows what the programs wanted instead of what they got.
+	// A share cannot exceed the whole host, and it also grows if etcd leaves more to programs that were waiting. The
+	// run queue shows what the programs wanted instead of what they got, unless etcd's own threads have lengthened it.
 	a, b := before.Server.Client.HostRunnable, after.Server.Client.HostRunnable
-	if l.after > dominantShare && a != nil && b != nil {
+	othersFillQueue := l.after > dominantShare && membersRise < minLoadRise
+	if othersFillQueue && a != nil && b != nil {
 		l.before *= max(1, *a/before.hostCores())
 		l.after *= max(1, *b/after.hostCores())
 	}

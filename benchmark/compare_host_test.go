@@ -36,21 +36,27 @@ func TestBusierHostIsNoRegression(t *testing.T) {
 	fromOlderVersion := func(r *Report) { r.Server.Client.HostCores, r.Server.Client.HostRunnable = 0, nil }
 
 	for name, test := range map[string]struct {
-		cores         int // 2 by default
-		before, after hostLoad
-		both, second  func(*Report)
-		want          string
+		cores               int // 2 by default
+		before, after       hostLoad
+		both, first, second func(*Report)
+		want                string
 	}{
-		"a quiet host":              {before: quiet, after: quiet, want: worse},
-		"an equally busy host":      {before: busy, after: busy, want: worse},
-		"a quieter host":            {before: busy, after: quiet, want: worse},
-		"a little more load":        {before: quiet, after: hostLoad{etcd: 0.2, others: 0.25, runnable: 1}, want: worse},
-		"a burst of load":           {before: quiet, after: hostLoad{etcd: 0.2, others: 0.4, runnable: 1}, want: busier + " wanted 20 % of the host's CPU, against 5 %"},
-		"a full host":               {before: quiet, after: busy, want: busier},
-		"a longer queue":            {before: busy, after: hostLoad{etcd: 0.2, others: 1.7, runnable: 9}, want: busier},
-		"an older baseline":         {before: quiet, after: busy, both: fromOlderVersion, want: busier},
-		"etcd fills the host":       {before: quiet, after: hostLoad{etcd: 1.7, others: 0.2, runnable: 9}, want: worse},
-		"etcd fills a busy host":    {before: busy, after: hostLoad{etcd: 0.85, others: 1.05, runnable: 6}, want: worse},
+		"a quiet host":           {before: quiet, after: quiet, want: worse},
+		"an equally busy host":   {before: busy, after: busy, want: worse},
+		"a quieter host":         {before: busy, after: quiet, want: worse},
+		"a little more load":     {before: quiet, after: hostLoad{etcd: 0.2, others: 0.25, runnable: 1}, want: worse},
+		"a burst of load":        {before: quiet, after: hostLoad{etcd: 0.2, others: 0.4, runnable: 1}, want: busier + " wanted 20 % of the host's CPU, against 5 %"},
+		"a full host":            {before: quiet, after: busy, want: busier},
+		"a longer queue":         {before: busy, after: hostLoad{etcd: 0.2, others: 1.7, runnable: 9}, want: busier},
+		"an older baseline":      {before: quiet, after: busy, both: fromOlderVersion, want: busier},
+		"etcd fills the host":    {before: quiet, after: hostLoad{etcd: 1.7, others: 0.2, runnable: 9}, want: worse},
+		"etcd fills a busy host": {before: busy, after: hostLoad{etcd: 0.85, others: 1.05, runnable: 6}, want: worse},
+		"etcd fills what others leave": {
+			before: hostLoad{etcd: 0.2, others: 1.15, runnable: 1.6}, after: hostLoad{etcd: 0.75, others: 1.15, runnable: 4}, want: worse,
+		},
+		"an older baseline of a large host": {
+			cores: 32, before: hostLoad{etcd: 0.5, others: 8}, after: hostLoad{etcd: 0.5, others: 8}, first: fromOlderVersion, want: worse,
+		},
 		"etcd fills a large host":   {cores: 32, before: quiet, after: hostLoad{etcd: 30, others: 0.5, runnable: 40}, want: worse},
 		"a core of a large host":    {cores: 32, before: quiet, after: busy, want: worse},
 		"others fill a large host":  {cores: 32, before: quiet, after: hostLoad{etcd: 2, others: 29, runnable: 40}, want: busier},
@@ -77,6 +83,9 @@ func TestBusierHostIsNoRegression(t *testing.T) {
 			if test.both != nil {
 				test.both(&runs[i])
 			}
+		}
+		if test.first != nil {
+			test.first(&runs[0])
 		}
 		if test.second != nil {
 			test.second(&runs[1])

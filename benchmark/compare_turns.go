@@ -137,7 +137,7 @@ func figuresOfPairs(pairs []pair, allowed float64) []FigureChange {
 		judged(p99Figure, func(r Report) *float64 { return r.Latency.P99 }),
 		shown("p99.9", func(r Report) *float64 { return r.Latency.P999 }),
 		shown("max", func(r Report) *float64 { return r.Latency.Max }),
-		compareMishaps(pairs, func(a, b Report) FigureChange { return compareErrors(a, b, allowed) }),
+		compareErrorsInTurn(pairs, allowed),
 		compareMishaps(pairs, func(a, b Report) FigureChange {
 			f, _ := compareStalls(a, b, allowed)
 			return f
@@ -164,7 +164,19 @@ func medianChange(name string, pairs []pair, value func(Report) *float64) (Figur
 	return f, changes
 }
 
-// compareMishaps judges a figure such as the errors, which most runs do not have. A regression may show in only a
+// compareErrorsInTurn needs no vote if only the new version refused operations, because noise does not cause that.
+func compareErrorsInTurn(pairs []pair, allowed float64) FigureChange {
+	f := compareMishaps(pairs, func(before, after Report) FigureChange { return compareErrors(before, after, allowed) })
+
+	refusedBefore := slices.ContainsFunc(pairs, func(p pair) bool { return p.before.hasRefusals() })
+	refusedAfter := slices.ContainsFunc(pairs, func(p pair) bool { return p.after.hasRefusals() })
+	if f.undecided && refusedAfter && !refusedBefore {
+		f.Worse, f.undecided = true, false
+	}
+	return f
+}
+
+// compareMishaps judges a figure such as the stalls, which most runs do not have. A regression may show in only a
 // few pairs, so those in which neither side is worse have no vote. The values that it returns are means.
 func compareMishaps(pairs []pair, compare func(before, after Report) FigureChange) FigureChange {
 	changes := lists.Map(pairs, func(p pair) FigureChange { return compare(p.before.Report, p.after.Report) })

@@ -79,11 +79,15 @@ func TestCompareInTurn(t *testing.T) {
 		"stalls on both sides": {
 			change: func(i int, before, after *Report) { stall([]*Report{before, after}[i%2]) }, want: fine,
 		},
-		"errors once":     {change: inNew(1, failing("Unavailable")), want: "warning: new/0: 13 % of the operations failed"},
-		"frequent errors": {change: inNew(5, failing("Unavailable")), want: worse},
-		"an abort":        {change: inNew(1, func(r *Report) { r.Stopped = "no quorum" }), want: worse},
-		"an interrupt":    {change: inNew(1, func(r *Report) { r.Interrupted = true }), want: noisy},
-		"other settings":  {change: inNew(20, func(r *Report) { r.Settings.Rate = 5 }), want: "different rate: none, then 5 (old/0, then new/0)"},
+		"refusals once": {change: inNew(1, failing("Unavailable")), want: worse},
+		"refusals on both sides": {
+			change: func(i int, before, after *Report) { failing("Unavailable")([]*Report{after, after, before}[i%3]) }, want: noisy,
+		},
+		"timeouts once":     {change: inNew(1, failing("DeadlineExceeded")), want: noisy + ": a run is incomplete or had many errors"},
+		"frequent timeouts": {change: inNew(5, failing("DeadlineExceeded")), want: worse},
+		"an abort":          {change: inNew(1, func(r *Report) { r.Stopped = "no quorum" }), want: worse},
+		"an interrupt":      {change: inNew(1, func(r *Report) { r.Interrupted = true }), want: noisy},
+		"other settings":    {change: inNew(20, func(r *Report) { r.Settings.Rate = 5 }), want: "different rate: none, then 5 (old/0, then new/0)"},
 
 		"load that follows the new version": {
 			change: func(_ int, before, after *Report) {

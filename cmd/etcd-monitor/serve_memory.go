@@ -63,12 +63,12 @@ func readHeap() heapUsage {
 // because it is only an upper limit.
 func tuneRuntime(ctx context.Context, read func() heapUsage, setPercent func(int) int, limitProcessors func(bool)) {
 	saving, before := false, read()
-	for ctx.Err() == nil {
+	for first := true; ctx.Err() == nil; first = false {
 		now := read()
 		isIdle := now.allocated-before.allocated <= maxIdleAllocation
 
 		// Change the settings only when needed, because doing so causes a stop-the-world pause.
-		if wanted := isIdle && now.live <= smallHeapBytes; wanted != saving {
+		if wanted := isIdle && now.live <= smallHeapBytes; first || wanted != saving {
 			saving = wanted
 			limitProcessors(saving)
 			if os.Getenv("GOGC") == "" {

@@ -8,6 +8,21 @@ import (
 	"time"
 )
 
+// The processors are limited when the tuning begins.
+func TestExporterThatStartsLargeGetsAllProcessors(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+
+		limited := true
+		read := func() heapUsage { return heapUsage{live: 2 * smallHeapBytes} }
+		tuneRuntime(ctx, read, func(int) int { return 0 }, func(limit bool) { limited = limit })
+		if limited {
+			t.Error("the limit stays")
+		}
+	})
+}
+
 func TestGCPercentAdaptsToHeapUsage(t *testing.T) {
 	const small, large, quiet, busy = 5 << 20, 12 << 20, 1 << 20, 50 << 20
 	for name, tc := range map[string]struct {

@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"cmp"
 	"crypto/rand"
 	"errors"
 	"io/fs"
@@ -31,13 +32,14 @@ func Save(path string, text []byte) error {
 
 // replaceOne is like Replace, but does not lock the directory, which may be one such as /tmp that others lock too.
 func replaceOne(path string, text []byte) error {
-	root, err := os.OpenRoot(filepath.Dir(path))
+	dir, name := filepath.Split(path) // filepath.Dir would resolve ".." without regard to links.
+	root, err := os.OpenRoot(cmp.Or(dir, "."))
 	if err != nil {
 		return err
 	}
 	defer func() { _ = root.Close() }()
 
-	f, draft := File{Path: filepath.Base(path), Text: text}, ".etcd-monitor-"+rand.Text()+".tmp"
+	f, draft := File{Path: name, Text: text}, ".etcd-monitor-"+rand.Text()+".tmp"
 	defer func() { _ = root.Remove(draft) }() // It is gone unless a step has failed.
 
 	if err := f.writeDraft(root, draft); err != nil {

@@ -31,6 +31,13 @@ func TestSaveWritesThroughLinks(t *testing.T) {
 	ok(t, Save("link", []byte("one")))
 	ok(t, Save("dangling", []byte("two")))
 	wantFiles(t, "absent=two, dangling=two, file=one, link=one")
+
+	// The parent of a link is that of its target.
+	ok(t, os.MkdirAll("parent/child", 0o700))
+	ok(t, os.Symlink("parent/child", "child"))
+	ok(t, Save("child/../new", nil))
+	_, err := os.Stat("parent/new")
+	ok(t, err)
 }
 
 func TestSaveWritesToAPipe(t *testing.T) {
