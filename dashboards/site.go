@@ -34,7 +34,7 @@ func Form(name string) (string, error) { return new(formBuilder).build(name) }
 
 // Queries returns the PromQL queries of a dashboard's panels, annotations and variables.
 func Queries(name string) ([]string, error) {
-	var f formBuilder
+	f := formBuilder{onlyCollects: true}
 	_, err := f.build(name)
 	return f.queries, err
 }
@@ -61,8 +61,11 @@ func (f *formBuilder) build(name string) (form string, _ error) {
 type formBuilder struct {
 	source   string
 	isNative bool
-	queries  []string // as they stand in source
 	err      error
+
+	// If onlyCollects is set, the queries are listed as they stand in source. That saves parsing and rewriting them.
+	onlyCollects bool
+	queries      []string
 }
 
 // entryText returns the JSON text of n, including its key, with placeholders in place of site-specific values.
@@ -150,9 +153,14 @@ var keepSlotWithoutCluster = sync.OnceValue(func() *regexp.Regexp {
 })
 
 func (f *formBuilder) queryWithSlots(query string) string {
+	if f.onlyCollects {
+		f.queries = append(f.queries, query)
+		return query
+	}
+
 	const chosen, chosenOrNone = `,LABEL=~"$label_LABEL"`, `,LABEL=~"$label_LABEL|"`
 	result, err := promql.QueryForm(query, promql.Options{Native: f.isNative, KeepMatcher: chosen})
-	f.queries, f.err = append(f.queries, query), errors.Join(f.err, err)
+	f.err = errors.Join(f.err, err)
 
 	// An alert without a cluster label, such as the alert for an exporter that is down, may also lack the
 	// labels in prometheus.keep_labels. Their matchers must therefore accept an empty value.

@@ -34,23 +34,25 @@ func (j *judgement) judgeSeries(set *setFacts) {
 		}, markerSeries[set.name]...)
 	}
 
+	asLoaded, ifRepaired := set.inoperativeWith(j.brokenRules), set.inoperativeWith(nil)
 	for _, c := range clusters {
-		verdict := c.judge(j.brokenRules)
+		verdict := c.judge(asLoaded, ifRepaired)
 		j.judgeInoperativeAlerts(c, verdict)
 		j.judgeUnevenSeries(c)
 		j.report.Clusters, j.clusters = append(j.report.Clusters, verdict), append(j.clusters, c)
 	}
 }
 
-// judge determines which series the cluster lacks and which alerts are affected.
-func (c *scrapedCluster) judge(broken map[*rule]bool) Cluster {
+// judge determines which series the cluster lacks and which alerts are affected. It is given the inoperative alerts
+// of the rules as they are loaded, and as they would be if none were broken.
+func (c *scrapedCluster) judge(asLoaded, ifRepaired inoperativeFunc) Cluster {
 	v := Cluster{Set: c.set.name, Labels: c.identity, CannotFire: []InoperativeAlert{}}
 	absent := c.classifyAbsentInputs(&v)
 
 	// An alert is optional if it still could not fire with all the required series restored.
 	restored := maps.Clone(absent)
 	maps.DeleteFunc(restored, func(input string, _ bool) bool { return slices.Contains(v.Missing, input) })
-	now, atBest := c.set.inoperativeAlerts(absent, broken), c.set.inoperativeAlerts(restored, nil)
+	now, atBest := asLoaded(absent), ifRepaired(restored)
 
 	dead := map[string]bool{}
 	for _, title := range slices.Sorted(maps.Keys(now)) {
@@ -93,6 +95,21 @@ func (c *scrapedCluster) classifyAbsentInputs(v *Cluster) map[string]bool {
 		}
 	}
 	return absent
+}
+
+// inoperativeFunc returns the alerts that cannot fire without the absent inputs. The caller must not change the result.
+type inoperativeFunc func(absent map[string]bool) map[string]InoperativeAlert
+
+// inoperativeWith remembers the results of inoperativeAlerts, because most clusters of a fleet lack the same inputs.
+func (s *ruleSet) inoperativeWith(broken map[*rule]bool) inoperativeFunc {
+	results := map[string]map[string]InoperativeAlert{}
+	return func(absent map[string]bool) map[string]InoperativeAlert {
+		key := fmt.Sprint(absent) // fmt sorts the keys of a map.
+		if _, known := results[key]; !known {
+			results[key] = s.inoperativeAlerts(absent, broken)
+		}
+		return results[key]
+	}
 }
 
 // inoperativeAlerts returns the alerts that cannot fire because none of their rules can produce a result. The map is

@@ -26,7 +26,7 @@ func Series(sets ...string) ([]string, error) {
 			return nil, err
 		}
 
-		for _, query := range slices.Concat(ofRules, ofDashboards, historyQueries(set)) {
+		for _, query := range unique(slices.Concat(ofRules, ofDashboards, historyQueries(set))) {
 			read, err := promql.Metrics(query)
 			if err != nil {
 				return nil, fmt.Errorf("rules %s: %w", set, err)
