@@ -109,7 +109,8 @@ func Compare(baseline []Result, after Result, allowed float64) (Comparison, erro
 		c.Figures = append(c.Figures, combineChanges(lists.Map(changes, func(pair []FigureChange) FigureChange { return pair[i] })))
 	}
 
-	c.excuseByLoad(lists.Map(baseline, func(before Result) pair { return pair{before: before, after: after} }))
+	pairs := lists.Map(baseline, func(before Result) pair { return pair{before: before, after: after} })
+	c.excuseByLoad(pairs, (len(pairs)+1)/2)
 
 	// A run with problems is used only if it is the whole baseline.
 	first := baseline[0].Report

@@ -68,7 +68,7 @@ func readRecordedRun(t *testing.T, file string) Report {
 func TestCompareAccuracyOnRecordedRuns(t *testing.T) {
 	for half, want := range map[string]map[string]int{
 		tuningHalf:    {"equal": 4, "slow-tail": 12, "less-throughput": 10, "errors": 12},
-		reportingHalf: {"equal": 3, "slow-tail": 10, "less-throughput": 11, "errors": 12},
+		reportingHalf: {"equal": 3, "slow-tail": 11, "less-throughput": 11, "errors": 12},
 	} {
 		rejected, total := map[string]int{}, map[string]int{}
 		for _, p := range recordedPairs(t, half) {

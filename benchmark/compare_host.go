@@ -13,13 +13,13 @@ import (
 )
 
 const (
-	// The load of other programs has risen much if it grew by both of these. A tenth of the host is enough to double
-	// the p99 of a fast member.
-	minLoadRise         = 0.1 // a fraction of the host
+	// The load of other programs has risen much if it grew by both of these. On a small host, that is enough to
+	// double the p99 of a fast member.
+	minLoadRise         = 0.15 // a fraction of the host
 	minRelativeLoadRise = 0.2
 
-	// dominantShare is the part of the host above which other programs are taken to have filled its run queue.
-	dominantShare = 0.5
+	// minMembersRise is the fraction of the host from which etcd's own growth can explain a longer run queue.
+	minMembersRise = 0.05
 )
 
 // loadChange compares what other programs wanted of the host in two runs. 1 is as much as all of its cores can do.
@@ -29,46 +29,47 @@ func (l loadChange) roseMuch() bool {
 	return l.after-l.before > max(minLoadRise, minRelativeLoadRise*l.before)
 }
 
-// otherLoad returns the load of other programs in two runs. What the benchmark and etcd are known to have used
-// never counts towards a rise, so that a regression cannot excuse itself by filling the host.
+// otherLoad returns the load of other programs in two runs.
+//
+// The run queue is the better measure. It keeps growing when the host is full, and it shows what programs wanted
+// rather than what etcd left them. But it includes etcd's waiting threads, so the share of the CPU decides if etcd
+// itself has grown: a regression must not excuse itself by filling the host.
 func otherLoad(before, after Report) (l loadChange, known bool) {
 	if !before.knowsHost() || !after.knowsHost() {
 		return loadChange{}, false
 	}
 
 	// An older report lacks the size of the host. If the benchmark had as many cores, the host is presumably the same.
-	if old, now := &before.Server.Client, after.Server.Client; old.HostCores == 0 && old.Cores == now.Cores {
+	old, now := &before.Server.Client, after.Server.Client
+	if old.HostCores == 0 && old.Cores == now.Cores {
 		old.HostCores = now.HostCores
 	}
-	l = loadChange{before: before.otherShare(), after: after.otherShare()}
 
 	// A member with another address may still run on this host, for example in a container.
+	share := loadChange{before: before.otherShare(), after: after.otherShare()}
 	membersRise := max(0, after.memberCores()-before.memberCores()) / after.hostCores()
-	if !after.Server.Client.SameHost {
-		l.after -= membersRise
+	if !now.SameHost {
+		share.after -= membersRise
 	}
 
-	// A share cannot exceed the whole host, and it also grows if etcd leaves more to programs that were waiting. The
-	// run queue shows what the programs wanted instead of what they got, unless etcd's own threads have lengthened it.
-	a, b := before.Server.Client.HostRunnable, after.Server.Client.HostRunnable
-	othersFillQueue := l.after > dominantShare && membersRise < minLoadRise
-	if othersFillQueue && a != nil && b != nil {
-		l.before *= max(1, *a/before.hostCores())
-		l.after *= max(1, *b/after.hostCores())
+	knowsQueue := old.HostRunnable != nil && now.HostRunnable != nil
+	etcdMayExplainQueue := membersRise > minMembersRise && !share.roseMuch()
+	if !knowsQueue || etcdMayExplainQueue {
+		return share, true
 	}
-	return l, true
+	return loadChange{before: before.otherQueue(), after: after.otherQueue()}, true
 }
 
-// describeBusierHost says how much more other programs wanted of the host, if that holds for at least half of the
-// pairs. Otherwise it returns "".
-func describeBusierHost(pairs []pair) string {
+// describeBusierHost says how much more other programs wanted of the host, if that holds for at least the
+// needed number of pairs. Otherwise it returns "".
+func describeBusierHost(pairs []pair, needed int) string {
 	var rises []loadChange
 	for _, p := range pairs {
 		if l, known := otherLoad(p.before.Report, p.after.Report); known && l.roseMuch() {
 			rises = append(rises, l)
 		}
 	}
-	if 2*len(rises) < len(pairs) {
+	if len(rises) < needed {
 		return ""
 	}
 
@@ -81,9 +82,10 @@ func describeBusierHost(pairs []pair) string {
 	return fmt.Sprintf("%s wanted %s of the host's CPU, against %s in the baseline", programs, percent(&after), percent(&before))
 }
 
-// excuseByLoad withdraws the verdict on each figure that a busier host can make worse.
-func (c *Comparison) excuseByLoad(pairs []pair) {
-	c.busierHost = describeBusierHost(pairs)
+// excuseByLoad withdraws the verdict on each figure that a busier host can make worse, if the host was busier in the
+// needed number of pairs.
+func (c *Comparison) excuseByLoad(pairs []pair, needed int) {
+	c.busierHost = describeBusierHost(pairs, needed)
 	if c.busierHost == "" {
 		return
 	}
@@ -114,11 +116,20 @@ func (r Report) contention() float64 {
 
 // otherShare returns the fraction of the host's CPU that neither the benchmark nor a local member is known to have used.
 func (r Report) otherShare() float64 {
-	own := r.clientCores()
+	return max(0, valueOrZero(r.Server.Client.HostBusy)-r.ownCores()/r.hostCores())
+}
+
+// otherQueue returns the host's runnable threads per core, apart from those on which the benchmark or a member ran.
+func (r Report) otherQueue() float64 {
+	return max(0, valueOrZero(r.Server.Client.HostRunnable)-r.ownCores()) / r.hostCores()
+}
+
+// ownCores returns how many of the host's cores the benchmark and the members are known to have used.
+func (r Report) ownCores() float64 {
 	if r.Server.Client.SameHost {
-		own += r.memberCores()
+		return r.clientCores() + r.memberCores()
 	}
-	return max(0, valueOrZero(r.Server.Client.HostBusy)-own/r.hostCores())
+	return r.clientCores()
 }
 
 func (r Report) knowsHost() bool { return r.Server.Client.HostBusy != nil && r.hostCores() > 0 }

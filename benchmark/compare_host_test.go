@@ -1,9 +1,11 @@
 package benchmark
 
 import (
+	"context"
 	"runtime"
 	"strings"
 	"testing"
+	"time"
 )
 
 // hostLoad describes the host of a run. The loads are in cores.
@@ -41,16 +43,17 @@ func TestBusierHostIsNoRegression(t *testing.T) {
 		both, first, second func(*Report)
 		want                string
 	}{
-		"a quiet host":           {before: quiet, after: quiet, want: worse},
-		"an equally busy host":   {before: busy, after: busy, want: worse},
-		"a quieter host":         {before: busy, after: quiet, want: worse},
-		"a little more load":     {before: quiet, after: hostLoad{etcd: 0.2, others: 0.25, runnable: 1}, want: worse},
-		"a burst of load":        {before: quiet, after: hostLoad{etcd: 0.2, others: 0.4, runnable: 1}, want: busier + " wanted 20 % of the host's CPU, against 5 %"},
-		"a full host":            {before: quiet, after: busy, want: busier},
-		"a longer queue":         {before: busy, after: hostLoad{etcd: 0.2, others: 1.7, runnable: 9}, want: busier},
-		"an older baseline":      {before: quiet, after: busy, both: fromOlderVersion, want: busier},
-		"etcd fills the host":    {before: quiet, after: hostLoad{etcd: 1.7, others: 0.2, runnable: 9}, want: worse},
-		"etcd fills a busy host": {before: busy, after: hostLoad{etcd: 0.85, others: 1.05, runnable: 6}, want: worse},
+		"a quiet host":                 {before: quiet, after: quiet, want: worse},
+		"an equally busy host":         {before: busy, after: busy, want: worse},
+		"a quieter host":               {before: busy, after: quiet, want: worse},
+		"a little more load":           {before: quiet, after: hostLoad{etcd: 0.2, others: 0.25, runnable: 1.2}, want: worse},
+		"a burst of load":              {before: quiet, after: hostLoad{etcd: 0.2, others: 0.4, runnable: 1.4}, want: busier + " wanted 55 % of the host's CPU, against 35 %"},
+		"ticks that hit the benchmark": {before: quiet, after: hostLoad{etcd: 0.2, others: 1, runnable: 1}, want: worse},
+		"a full host":                  {before: quiet, after: busy, want: busier},
+		"a longer queue":               {before: busy, after: hostLoad{etcd: 0.2, others: 1.7, runnable: 9}, want: busier},
+		"an older baseline":            {before: quiet, after: busy, both: fromOlderVersion, want: busier},
+		"etcd fills the host":          {before: quiet, after: hostLoad{etcd: 1.7, others: 0.2, runnable: 9}, want: worse},
+		"etcd fills a busy host":       {before: busy, after: hostLoad{etcd: 0.85, others: 1.05, runnable: 6}, want: worse},
 		"etcd fills what others leave": {
 			before: hostLoad{etcd: 0.2, others: 1.15, runnable: 1.6}, after: hostLoad{etcd: 0.75, others: 1.15, runnable: 4}, want: worse,
 		},
@@ -130,9 +133,13 @@ func TestRecordedRunsOnABusyHostAreNoRegression(t *testing.T) {
 }
 
 func TestHostIsMeasuredOnLinux(t *testing.T) {
-	queue := openRunQueue()
-	queue.sample()
-	runnable := queue.close()
+	// On a busy machine, the first sample can come late.
+	var runnable *float64
+	for wait := 2 * maxSampleGap; runnable == nil && wait < 10*time.Second; wait *= 2 {
+		ctx, cancel := context.WithTimeout(t.Context(), wait)
+		runnable = meanRunQueue(ctx)
+		cancel()
+	}
 	host, _ := readHostTime()
 
 	onLinux := runtime.GOOS == "linux"

@@ -35,7 +35,9 @@ func CompareInTurn(baseline, after []Result, allowed float64) (Comparison, error
 	if c.Difference, err = firstDifferences(pairs); err != nil {
 		return Comparison{}, err
 	}
-	c.excuseByLoad(pairs)
+
+	// Random load falls on the new run in about half of the pairs. Only a load that follows it is an excuse.
+	c.excuseByLoad(pairs, len(pairs)-maxDissent(len(pairs)))
 
 	for _, p := range pairs {
 		c.baseline = append(c.baseline, p.before.Name)

@@ -89,6 +89,14 @@ func TestCompareInTurn(t *testing.T) {
 		"an interrupt":      {change: inNew(1, func(r *Report) { r.Interrupted = true }), want: noisy},
 		"other settings":    {change: inNew(20, func(r *Report) { r.Settings.Rate = 5 }), want: "different rate: none, then 5 (old/0, then new/0)"},
 
+		"load that changes sides": {
+			change: func(i int, before, after *Report) {
+				slower(2)(after)
+				busy := float64(min(1, i%3))
+				*before, *after = onHost(*before, 2, hostLoad{others: 1 - busy}), onHost(*after, 2, hostLoad{others: busy})
+			},
+			want: worse,
+		},
 		"load that follows the new version": {
 			change: func(_ int, before, after *Report) {
 				slower(2)(after)

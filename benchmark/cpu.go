@@ -2,7 +2,6 @@ package benchmark
 
 import (
 	"bytes"
-	"fmt"
 	"os"
 	"strconv"
 	"time"
@@ -10,6 +9,7 @@ import (
 
 // cpuMeter measures CPU usage from the time it was started.
 type cpuMeter struct {
+	started time.Time
 	process time.Duration
 	host    hostTime
 }
@@ -22,7 +22,7 @@ type cpuUsage struct {
 }
 
 func startCPUMeter() cpuMeter {
-	var m cpuMeter
+	m := cpuMeter{started: time.Now()}
 	m.process, _ = processCPU()
 	m.host, _ = readHostTime()
 	return m
@@ -33,14 +33,21 @@ func (m cpuMeter) read() (usage cpuUsage) {
 	if now, ok := processCPU(); ok {
 		usage.process = now - m.process
 	}
+
+	// The kernel measures idle time, but only samples busy time at its ticks. A load with a fixed rate can hit or
+	// miss all of those, so the busy time is taken to be what remains of the elapsed time.
 	if now, ok := readHostTime(); ok && now.total > m.host.total {
-		usage.hostBusy = new(1 - (now.idle-m.host.idle)/(now.total-m.host.total))
+		capacity := time.Since(m.started).Seconds() * ticksPerSecond * float64(now.cores)
+		usage.hostBusy = new(max(0, 1-(now.idle-m.host.idle)/capacity))
 		usage.hostCores = now.cores
 	}
 	return usage
 }
 
-// hostTime is the CPU time of all of this host's cores, in kernel ticks.
+// ticksPerSecond is Linux's USER_HZ, which is the same on all architectures that Go supports.
+const ticksPerSecond = 100
+
+// hostTime is the CPU time of all of this host's cores, in units of 1/ticksPerSecond.
 type hostTime struct {
 	total, idle float64
 	cores       int
@@ -71,39 +78,5 @@ func readHostTime() (t hostTime, ok bool) {
 	}
 
 	t.cores = bytes.Count(text, []byte("\ncpu"))
-	return t, true
-}
-
-// runQueue averages the number of this host's threads that run or wait for a core. Once all cores are busy, only this
-// number shows a further rise of the load.
-type runQueue struct {
-	loadavg          *os.File // nil except on Linux; it stays open, so that a sample costs one system call
-	threads, samples int
-}
-
-func openRunQueue() *runQueue {
-	loadavg, _ := os.Open("/proc/loadavg") // Without the file, the mean is unknown.
-	return &runQueue{loadavg: loadavg}
-}
-
-func (q *runQueue) sample() {
-	// The file has three load averages, and then the runnable and all threads: "0.20 0.18 0.12 1/80 11206".
-	var text [96]byte
-	n, _ := q.loadavg.ReadAt(text[:], 0) // The file is shorter than the buffer, so even a good read returns an error.
-
-	var average float64
-	var runnable int
-	if _, err := fmt.Sscanf(string(text[:n]), "%f %f %f %d/", &average, &average, &average, &runnable); err == nil {
-		q.threads += max(0, runnable-1) // The thread that reads the file is always running.
-		q.samples++
-	}
-}
-
-// close returns the mean of the samples, or nil if there are none.
-func (q *runQueue) close() *float64 {
-	_ = q.loadavg.Close() // It was only read.
-	if q.samples == 0 {
-		return nil
-	}
-	return new(float64(q.threads) / float64(q.samples))
+	return t, t.cores > 0
 }

@@ -145,9 +145,13 @@ func (d *driver) runPhase(p *phase, limit time.Duration) (phaseResult, error) {
 
 	s := newSeries(d, p)
 	var collecting, starting sync.WaitGroup
-	stopped := make(chan struct{})
+	measuring, stopMeasuring := context.WithCancel(context.WithoutCancel(d.ctx))
+	var runnable *float64
 	if p.record {
-		collecting.Go(func() { s.collect(stopped) })
+		collecting.Go(func() { s.collect(measuring.Done()) })
+	}
+	if p.record && d.c.Cluster.Network == nil { // A kernel timer would keep a fake clock from advancing.
+		collecting.Go(func() { runnable = meanRunQueue(measuring) })
 	}
 	starting.Go(func() { d.startOperations(p, sleep) })
 
@@ -157,11 +161,11 @@ func (d *driver) runPhase(p *phase, limit time.Duration) (phaseResult, error) {
 
 	p.stop()
 	starting.Wait()
-	close(stopped)
+	stopMeasuring()
 	collecting.Wait()
 
 	result.started, result.ended = p.started(), p.ended.Load()
-	result.points, result.tenths, result.runnable = s.points, s.tenths, s.runnable
+	result.points, result.tenths, result.runnable = s.points, s.tenths, runnable
 	result.recorders = d.allRecorders()
 	return result, err
 }

@@ -234,7 +234,6 @@ type series struct {
 	tenths          []Point
 	secondsPerPoint int // doubles each time the series is downsampled
 	errors          int64
-	runnable        *float64 // the mean of the host's run queue, which collect sets when it ends
 }
 
 func newSeries(d *driver, p *phase) *series {
@@ -246,13 +245,9 @@ func (s *series) collect(stopped <-chan struct{}) {
 	tenth := newTimeSlice()
 	last := s.startTime
 
-	queue := openRunQueue()
-	defer func() { s.runnable = queue.close() }()
-
 	for n, end := 1, false; !end; n++ {
 		select {
 		case <-tick:
-			queue.sample()
 		case <-stopped:
 			end = true
 		}

@@ -33,4 +33,7 @@ func (t *preciseTimer) sleep(d time.Duration) {
 	_, _ = t.file.Read(expirations[:]) // blocks this goroutine until the timer fires
 }
 
+// cancel ends the current sleep and all later ones.
+func (t *preciseTimer) cancel() { _ = t.file.SetReadDeadline(time.Now()) }
+
 func (t *preciseTimer) close() { _ = t.file.Close() }

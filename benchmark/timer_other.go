@@ -13,4 +13,7 @@ func (*preciseTimer) sleep(d time.Duration) {
 	time.Sleep(d)
 }
 
+// cancel does nothing, because only the sampling of Linux's run queue needs it.
+func (*preciseTimer) cancel() {}
+
 func (*preciseTimer) close() {}
