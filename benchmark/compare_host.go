@@ -18,8 +18,9 @@ const (
 	minLoadRise         = 0.15 // a fraction of the host
 	minRelativeLoadRise = 0.2
 
-	// minMembersRise is the fraction of the host from which etcd's own growth can explain a longer run queue.
-	minMembersRise = 0.05
+	// etcd's own threads can explain a longer run queue if it grew by minMembersRise, or if it uses mostOfHost and
+	// has little room to grow. Both are fractions of the host.
+	minMembersRise, mostOfHost = 0.05, 0.5
 )
 
 // loadChange compares what other programs wanted of the host in two runs. 1 is as much as all of its cores can do.
@@ -32,8 +33,8 @@ func (l loadChange) roseMuch() bool {
 // otherLoad returns the load of other programs in two runs.
 //
 // The run queue is the better measure. It keeps growing when the host is full, and it shows what programs wanted
-// rather than what etcd left them. But it includes etcd's waiting threads, so the share of the CPU decides if etcd
-// itself has grown: a regression must not excuse itself by filling the host.
+// rather than what etcd left them. But it includes etcd's waiting threads, so the share of the CPU decides if
+// those can explain it: a regression must not excuse itself by filling the host.
 func otherLoad(before, after Report) (l loadChange, known bool) {
 	if !before.knowsHost() || !after.knowsHost() {
 		return loadChange{}, false
@@ -53,8 +54,8 @@ func otherLoad(before, after Report) (l loadChange, known bool) {
 	}
 
 	knowsQueue := old.HostRunnable != nil && now.HostRunnable != nil
-	etcdMayExplainQueue := membersRise > minMembersRise && !share.roseMuch()
-	if !knowsQueue || etcdMayExplainQueue {
+	etcdMayExplainQueue := membersRise > minMembersRise || after.memberCores()/after.hostCores() > mostOfHost
+	if !knowsQueue || (etcdMayExplainQueue && !share.roseMuch()) {
 		return share, true
 	}
 	return loadChange{before: before.otherQueue(), after: after.otherQueue()}, true
@@ -90,7 +91,6 @@ func (c *Comparison) excuseByLoad(pairs []pair, needed int) {
 		return
 	}
 
-	// A lack of CPU makes operations late. It does not make etcd refuse them.
 	refused := slices.ContainsFunc(pairs, func(p pair) bool { return p.after.hasRefusals() })
 	for i, f := range c.Figures {
 		stands := f.Name == errorsFigure && refused
@@ -100,9 +100,12 @@ func (c *Comparison) excuseByLoad(pairs []pair, needed int) {
 	}
 }
 
-// hasRefusals reports whether an operation failed for another reason than its timeout.
+// hasRefusals reports whether an operation failed for a reason that a lack of CPU cannot cause. etcd reports its own
+// timeouts and elections as Unavailable.
 func (r Report) hasRefusals() bool {
-	return slices.ContainsFunc(r.Errors, func(e ErrorReport) bool { return e.Code != codes.DeadlineExceeded.String() })
+	return slices.ContainsFunc(r.Errors, func(e ErrorReport) bool {
+		return e.Code != codes.DeadlineExceeded.String() && e.Code != codes.Unavailable.String()
+	})
 }
 
 // contention returns the fraction of the host's CPU that other programs used, or 0 if the host was

@@ -60,13 +60,14 @@ func TestBusierHostIsNoRegression(t *testing.T) {
 		"an older baseline of a large host": {
 			cores: 32, before: hostLoad{etcd: 0.5, others: 8}, after: hostLoad{etcd: 0.5, others: 8}, first: fromOlderVersion, want: worse,
 		},
-		"etcd fills a large host":   {cores: 32, before: quiet, after: hostLoad{etcd: 30, others: 0.5, runnable: 40}, want: worse},
-		"a core of a large host":    {cores: 32, before: quiet, after: busy, want: worse},
-		"others fill a large host":  {cores: 32, before: quiet, after: hostLoad{etcd: 2, others: 29, runnable: 40}, want: busier},
-		"etcd in a container":       {before: quiet, after: atFullSpeed, both: inContainer, want: worse},
-		"others beside a container": {before: quiet, after: busy, both: inContainer, want: busier},
-		"full speed":                {before: atFullSpeed, after: atFullSpeed, want: worse},
-		"full speed, then shared":   {before: atFullSpeed, after: sharedAtFullSpeed, want: busier},
+		"etcd fills a large host":    {cores: 32, before: quiet, after: hostLoad{etcd: 30, others: 0.5, runnable: 40}, want: worse},
+		"a core of a large host":     {cores: 32, before: quiet, after: busy, want: worse},
+		"others fill a large host":   {cores: 32, before: quiet, after: hostLoad{etcd: 2, others: 29, runnable: 40}, want: busier},
+		"etcd in a container":        {before: quiet, after: atFullSpeed, both: inContainer, want: worse},
+		"others beside a container":  {before: quiet, after: busy, both: inContainer, want: busier},
+		"full speed":                 {before: atFullSpeed, after: atFullSpeed, want: worse},
+		"more threads at full speed": {before: atFullSpeed, after: hostLoad{etcd: 1.75, others: 0.1, runnable: 6}, want: worse},
+		"full speed, then shared":    {before: atFullSpeed, after: sharedAtFullSpeed, want: busier},
 		"etcd leaves more to others": {
 			before: sharedAtFullSpeed, after: hostLoad{etcd: 0.3, others: 1.6, runnable: 3}, want: worse,
 		},
@@ -76,9 +77,10 @@ func TestBusierHostIsNoRegression(t *testing.T) {
 		"operations that were never sent": {
 			before: quiet, after: busy, second: func(r *Report) { r.Operations.NeverSent = 9000 }, want: busier,
 		},
-		"timeouts": {before: quiet, after: busy, second: failing("DeadlineExceeded"), want: busier},
-		"refusals": {before: quiet, after: busy, second: failing("PermissionDenied"), want: worse},
-		"an abort": {before: quiet, after: busy, second: func(r *Report) { r.Stopped = "no quorum" }, want: worse},
+		"timeouts":    {before: quiet, after: busy, second: failing("DeadlineExceeded"), want: busier},
+		"an election": {before: quiet, after: busy, second: failing("Unavailable"), want: busier},
+		"refusals":    {before: quiet, after: busy, second: failing("PermissionDenied"), want: worse},
+		"an abort":    {before: quiet, after: busy, second: func(r *Report) { r.Stopped = "no quorum" }, want: worse},
 	} {
 		runs := slowerBy(1, 3)
 		for i, load := range []hostLoad{test.before, test.after} {

@@ -79,9 +79,9 @@ func TestCompareInTurn(t *testing.T) {
 		"stalls on both sides": {
 			change: func(i int, before, after *Report) { stall([]*Report{before, after}[i%2]) }, want: fine,
 		},
-		"refusals once": {change: inNew(1, failing("Unavailable")), want: worse},
+		"refusals once": {change: inNew(1, failing("ResourceExhausted")), want: worse},
 		"refusals on both sides": {
-			change: func(i int, before, after *Report) { failing("Unavailable")([]*Report{after, after, before}[i%3]) }, want: noisy,
+			change: func(i int, before, after *Report) { failing("ResourceExhausted")([]*Report{after, after, before}[i%3]) }, want: noisy,
 		},
 		"timeouts once":     {change: inNew(1, failing("DeadlineExceeded")), want: noisy + ": a run is incomplete or had many errors"},
 		"frequent timeouts": {change: inNew(5, failing("DeadlineExceeded")), want: worse},
