@@ -30,14 +30,14 @@ func (l loadChange) roseMuch() bool {
 	return l.after-l.before > max(minLoadRise, minRelativeLoadRise*l.before)
 }
 
-// otherLoad returns the load of other programs in two runs.
+// othersGrew reports whether other programs are known to have wanted much more of the host in the second run.
 //
 // The run queue is the better measure. It keeps growing when the host is full, and it shows what programs wanted
-// rather than what etcd left them. But it includes etcd's waiting threads, so the share of the CPU decides if
-// those can explain it: a regression must not excuse itself by filling the host.
-func otherLoad(before, after Report) (l loadChange, known bool) {
+// rather than what etcd left them. But it includes etcd's waiting threads. If those can explain it, the others' share
+// of the CPU must have risen too: a regression must not excuse itself by filling the host.
+func othersGrew(before, after Report) bool {
 	if !before.knowsHost() || !after.knowsHost() {
-		return loadChange{}, false
+		return false
 	}
 
 	// An older report lacks the size of the host. If the benchmark had as many cores, the host is presumably the same.
@@ -53,43 +53,40 @@ func otherLoad(before, after Report) (l loadChange, known bool) {
 		share.after -= membersRise
 	}
 
-	knowsQueue := old.HostRunnable != nil && now.HostRunnable != nil
-	etcdMayExplainQueue := membersRise > minMembersRise || after.memberCores()/after.hostCores() > mostOfHost
-	if !knowsQueue || (etcdMayExplainQueue && !share.roseMuch()) {
-		return share, true
+	if old.HostRunnable == nil || now.HostRunnable == nil {
+		return share.roseMuch()
 	}
-	return loadChange{before: before.otherQueue(), after: after.otherQueue()}, true
+
+	queue := loadChange{before: before.otherQueue(), after: after.otherQueue()}
+	etcdMayExplainQueue := membersRise > minMembersRise || after.memberCores()/after.hostCores() > mostOfHost
+	return queue.roseMuch() && (share.roseMuch() || !etcdMayExplainQueue)
 }
 
-// describeBusierHost says how much more other programs wanted of the host, if that holds for at least the
-// needed number of pairs. Otherwise it returns "".
-func describeBusierHost(pairs []pair, needed int) string {
-	var rises []loadChange
-	for _, p := range pairs {
-		if l, known := otherLoad(p.before.Report, p.after.Report); known && l.roseMuch() {
-			rises = append(rises, l)
+// describeBusierHost gives the evidence of a pair for which othersGrew holds.
+func describeBusierHost(p pair) string {
+	load := func(r Result) string {
+		text := percent(r.Server.Client.HostBusy) + " busy"
+		if threads := r.Server.Client.HostRunnable; threads != nil {
+			text += fmt.Sprintf(" with %.1f runnable threads", *threads)
 		}
-	}
-	if len(rises) < needed {
-		return ""
+		return text + " in " + r.Name
 	}
 
-	before := medianOf(lists.Map(rises, func(l loadChange) float64 { return l.before }))
-	after := medianOf(lists.Map(rises, func(l loadChange) float64 { return l.after }))
 	programs := "other programs"
-	if slices.ContainsFunc(pairs, func(p pair) bool { return !p.after.knowsMembersCPU() }) {
+	if !p.after.knowsMembersCPU() {
 		programs = "other programs, perhaps etcd among them,"
 	}
-	return fmt.Sprintf("%s wanted %s of the host's CPU, against %s in the baseline", programs, percent(&after), percent(&before))
+	return programs + " took much more of the host: it was " + load(p.after) + ", and " + load(p.before)
 }
 
 // excuseByLoad withdraws the verdict on each figure that a busier host can make worse, if the host was busier in the
 // needed number of pairs.
 func (c *Comparison) excuseByLoad(pairs []pair, needed int) {
-	c.busierHost = describeBusierHost(pairs, needed)
-	if c.busierHost == "" {
+	busier := lists.Filter(pairs, func(p pair) bool { return othersGrew(p.before.Report, p.after.Report) })
+	if len(busier) < needed {
 		return
 	}
+	c.busierHost = describeBusierHost(busier[0])
 
 	refused := slices.ContainsFunc(pairs, func(p pair) bool { return p.after.hasRefusals() })
 	for i, f := range c.Figures {

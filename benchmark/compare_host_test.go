@@ -47,7 +47,7 @@ func TestBusierHostIsNoRegression(t *testing.T) {
 		"an equally busy host":         {before: busy, after: busy, want: worse},
 		"a quieter host":               {before: busy, after: quiet, want: worse},
 		"a little more load":           {before: quiet, after: hostLoad{etcd: 0.2, others: 0.25, runnable: 1.2}, want: worse},
-		"a burst of load":              {before: quiet, after: hostLoad{etcd: 0.2, others: 0.4, runnable: 1.4}, want: busier + " wanted 55 % of the host's CPU, against 35 %"},
+		"a burst of load":              {before: quiet, after: hostLoad{etcd: 0.2, others: 0.4, runnable: 1.4}, want: "35 % busy with 1.4 runnable threads in second run, and 20 % busy with 1.0"},
 		"ticks that hit the benchmark": {before: quiet, after: hostLoad{etcd: 0.2, others: 1, runnable: 1}, want: worse},
 		"a full host":                  {before: quiet, after: busy, want: busier},
 		"a longer queue":               {before: busy, after: hostLoad{etcd: 0.2, others: 1.7, runnable: 9}, want: busier},
