@@ -122,7 +122,7 @@ _etcd-monitor_bash_autocomplete
 echo "${COMPREPLY[*]}"`
 	for line, want := range map[string]string{
 		"di":                  "diagnose",
-		"render ":             "all rules prometheusrule dashboards alertmanager templates runbook config",
+		"render ":             "all rules prometheusrule tests dashboards alertmanager templates runbook config",
 		"benchmark wr":        "write",
 		"--endp":              "--endpoints",
 		"diagnose --format ":  "",

@@ -19,7 +19,7 @@ import (
 // commandSamples has for each of our commands arguments with which it changes no member, and the
 // flags whose variable its own function reads. A flag belongs there only if it does so on every path that does not warn.
 var commandSamples = map[string]struct{ args, reads string }{
-	"defrag":           {"--dry-run", "dry-run yes min-gain min-quota-share hours pause allow-outage ignore-disk-space"},
+	"defrag":           {"--dry-run", "dry-run yes min-gain min-quota-share hours pause scheduled allow-outage ignore-disk-space"},
 	"compaction":       {"--dry-run", "dry-run yes keep-revisions keep ignore-watchers"},
 	"downgrade enable": {"3.5 --dry-run", "dry-run yes"},
 	"member add":       {"new --peer-urls=http://127.0.0.1:2 --dry-run", "dry-run yes peer-urls promote hex trust"},

@@ -53,7 +53,7 @@ func TestPlansForThreeMembers(t *testing.T) {
 		for command, want := range map[string]string{
 			restore: "1-m1.sh 2-m2.sh 3-m3.sh 4-all-members.sh 5-former-members-and-learners.sh 6-all-members.sh 7-one-member.sh",
 			repair: "1-you.sh 2-you.sh 3-all-except-m0.sh 4-m0.sh 5-this-machine.sh 6-this-machine.sh 7-this-machine.sh " +
-				"8-this-machine.sh 9-this-machine.sh",
+				"8-this-machine.sh",
 		} {
 			dir := t.TempDir()
 			_, said := planOf(t, "--platform=systemd "+command+" --out="+dir)

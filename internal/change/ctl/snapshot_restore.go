@@ -141,7 +141,10 @@ func (s *snapshotRestore) clusterForLastStep(ctx context.Context, stderr io.Writ
 		ignored := unusedConnectionFlags(true)
 		ignored.Why = "the plan ignores it, for the reason above"
 		s.target.Warn(stderr, ignored)
+		return c, isNamed
 	}
+
+	s.target.Warn(stderr, cli.NoEffectRule{When: c.Auth.Username == "", Flags: "password", Why: "it needs --user"})
 	return c, isNamed
 }
 

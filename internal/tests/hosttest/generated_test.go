@@ -78,6 +78,9 @@ func (m *member) try(s spoil, n *tally) {
 	m.start()
 
 	works, withLog := m.serves(), m.diagnose()
+	if works && m.ended() { // On a full disk, etcd can serve a request before it fails.
+		works, withLog = false, m.diagnose()
+	}
 	m.holdAgainstTruth(s, works, withLog)
 	if works {
 		if slices.ContainsFunc(withLog.Findings, func(f check.Finding) bool { return f.Severity == cluster.Critical }) {
