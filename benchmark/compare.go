@@ -125,7 +125,7 @@ func Compare(baseline []Result, after Result, allowed float64) (Comparison, erro
 // Only the first run's noise can excuse a loss, because a regression's own variance must not. At full speed, slowing
 // part of a run can even improve the overall p99, so the time slices are tested. The excusable loss is limited: on a
 // shared machine, noise could excuse a fifth of the throughput or a doubled p99. In return, many comparisons of
-// identical runs are inconclusive, and they fail if the machine slows down that much without a visible rise of its load.
+// identical runs are inconclusive, and they fail if the machine slows down that much without visible load.
 func comparePair(before, after Report, allowed float64, runNoise map[string]float64) []FigureChange {
 	stalls, stalled := compareStalls(before, after, allowed)
 	p := runPair{

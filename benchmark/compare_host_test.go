@@ -1,11 +1,13 @@
 package benchmark
 
 import (
-	"context"
 	"runtime"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/etcdtest"
+	"github.com/etcd-monitor/etcd-monitor/internal/testsupport/suite"
 )
 
 // hostLoad describes the host of a run. The loads are in cores.
@@ -134,18 +136,24 @@ func TestRecordedRunsOnABusyHostAreNoRegression(t *testing.T) {
 	}
 }
 
-func TestHostIsMeasuredOnLinux(t *testing.T) {
-	// On a busy machine, the first sample can come late.
-	var runnable *float64
-	for wait := 2 * maxSampleGap; runnable == nil && wait < 10*time.Second; wait *= 2 {
-		ctx, cancel := context.WithTimeout(t.Context(), wait)
-		runnable = meanRunQueue(ctx)
-		cancel()
-	}
-	host, _ := readHostTime()
-
+func TestRunMeasuresItsHost(t *testing.T) {
+	suite.MainJob(t)
+	cfg := configFor(t, etcdtest.New(t, etcdtest.Options{Members: 1, LogLevel: "error"}))
+	cfg.Type, cfg.Ops, cfg.Rate, cfg.Connections = Write, 0, 20, 1
+	cfg.Timeout, cfg.Cluster.DialTimeout = time.Minute, time.Minute
 	onLinux := runtime.GOOS == "linux"
-	if (runnable != nil) != onLinux || (host.cores >= runtime.NumCPU()) != onLinux {
-		t.Errorf("%d cores, and a run queue of %v", host.cores, runnable)
+
+	// On a busy machine, the first sample can come late.
+	var host ClientReport
+	for cfg.Duration = 5 * maxSampleGap; cfg.Duration < 20*time.Second; cfg.Duration *= 2 {
+		r, err := Run(t.Context(), cfg)
+		etcdtest.OK(t, err)
+		if host = r.Server.Client; host.HostRunnable != nil || !onLinux {
+			break
+		}
+	}
+
+	if (host.HostRunnable != nil) != onLinux || (host.HostCores >= runtime.NumCPU()) != onLinux {
+		t.Errorf("%d cores, and a run queue of %v", host.HostCores, host.HostRunnable)
 	}
 }

@@ -34,8 +34,8 @@ func (m cpuMeter) read() (usage cpuUsage) {
 		usage.process = now - m.process
 	}
 
-	// The kernel measures idle time, but only samples busy time at its ticks. A load with a fixed rate can hit or
-	// miss all of those, so the busy time is taken to be what remains of the elapsed time.
+	// The kernel only samples busy time at its ticks, which a load with a fixed rate can hit or miss. So the busy time
+	// is taken to be the elapsed time less the idle time. That helps only with kernels that measure short idle spells.
 	if now, ok := readHostTime(); ok && now.total > m.host.total {
 		capacity := time.Since(m.started).Seconds() * ticksPerSecond * float64(now.cores)
 		usage.hostBusy = new(max(0, 1-(now.idle-m.host.idle)/capacity))
